@@ -11,6 +11,18 @@ final class SearchDatabase {
         var lastUse: UInt64
     }
 
+    private struct KnownAnswers {
+        /// SQLite's `data_version`.
+        let version: Int64?
+        /// Each with the limit at which counting would have stopped.
+        var counts: [SQLText: (count: Int, limit: Int)] = [:]
+        var endedInstances: [Int64]?
+    }
+
+    private static let mostKnownCounts = 64
+    /// Longer queries are not worth their memory.
+    private static let longestKnownQuery = 4_096
+
     /// The SQL function that gives a JSON text with the members of its objects in a fixed order.
     static let sortedJSON = "thalweg_sorted_json"
 
@@ -20,6 +32,8 @@ final class SearchDatabase {
     private let statementLimit: Int
     private var statements: [String: CachedStatement] = [:]
     private var uses: UInt64 = 0
+    /// Answers that stay right until somebody commits to the database.
+    private var known = KnownAnswers(version: nil)
     private var containsStatement: Statement?
     private var lastContained: (key: Int64, isContained: Bool)?
 
@@ -43,7 +57,8 @@ final class SearchDatabase {
         self.packs?.beginSnapshot()
         try self.database.begin(.deferred)
         // The transaction takes its view of the database with its first read.
-        try self.query("SELECT 1 FROM sqlite_schema LIMIT 1", []) { _ in }
+        let version = try self.query("PRAGMA data_version", []) { try $0.step() ? $0.int64(0) : nil }
+        if version == nil || version != self.known.version { self.known = KnownAnswers(version: version) }
     }
 
     /// Ends the snapshot if there is one.
@@ -136,6 +151,21 @@ final class SearchDatabase {
         }
     }
 
+    /// The same for all rows of the query. Pages ask for it again and again, while the database changes only every few
+    /// seconds.
+    func total(_ query: SearchQuery, limit: Int) throws -> Int {
+        let sql = query.count()
+        if let known = self.known.counts[sql], known.count < known.limit || limit <= known.limit {
+            return min(known.count, limit)
+        }
+        // The limit grows with the rows that change in memory.
+        let further = limit + limit / 4
+        let count = try self.count(query, limit: further)
+        if self.known.counts.count >= Self.mostKnownCounts { self.known.counts = [:] }
+        if sql.byteCount <= Self.longestKnownQuery { self.known.counts[sql] = (count, further) }
+        return min(count, limit)
+    }
+
     /// The number of rows of the query whose instance passes `isCounted`, counted no further than `limit`.
     func count(_ query: SearchQuery, limit: Int, isCounted: (Int64) throws -> Bool) throws -> Int {
         let sql = query.instances
@@ -150,12 +180,14 @@ final class SearchDatabase {
 
     /// The instances of a live state that have ended and wait to be removed; nil if there are more than `limit`.
     func endedInstances(limit: Int) throws -> [Int64]? {
+        if let keys = self.known.endedInstances, keys.count <= limit { return keys }
         let sql = "SELECT processInstanceKey FROM finished_instance LIMIT ?"
-        return try self.query(sql, [.integer(Int64(limit + 1))]) { statement in
+        self.known.endedInstances = try self.query(sql, [.integer(Int64(limit + 1))]) { statement in
             var keys: [Int64] = []
             while try statement.step() { keys.append(statement.int64(0)) }
             return keys.count > limit ? nil : keys
         }
+        return self.known.endedInstances
     }
 
     /// The applied index of a live state.
@@ -222,5 +254,13 @@ final class Deadline {
 
     func check() throws {
         if self.isOver { throw SearchError.timeLimit }
+    }
+}
+
+extension SQLText {
+    fileprivate var byteCount: Int {
+        self.values.reduce(self.text.utf8.count) { sum, value in
+            if case .text(let text) = value { sum + text.utf8.count } else { sum + 8 }
+        }
     }
 }

@@ -73,9 +73,10 @@ extension StateReader {
 
     /// The number of rows that are not in the history.
     private func countSaved(_ query: SearchQuery, _ unsaved: UnsavedSearch?) throws -> Int {
-        guard let unsaved else { return try self.live.count(query, limit: Self.countLimit + 1) }
+        guard let unsaved else { return try self.live.total(query, limit: Self.countLimit + 1) }
         let hidden = unsaved.hidden
-        let total = try self.live.count(query, limit: Self.countLimit + 1 + hidden.count)
+        let total = try self.live.total(query, limit: Self.countLimit + 1 + hidden.count)
+        if total - hidden.count > Self.countLimit { return Self.countLimit + 1 }
         let others = hidden.isEmpty ? 0 : try self.live.count(query, limit: hidden.count, among: hidden)
         return total - others + unsaved.count
     }

@@ -178,12 +178,12 @@ final class StateReader: @unchecked Sendable {
         count: Int
     ) throws -> [SearchEntry] {
         let scan = query.scan(after: place)
-        var window = try self.run(query, scan, self.live, unsaved, source: 0, count: count, worst: nil)
-        if let unsaved {
-            window = Self.merge(window, unsaved.entries(after: place, count), by: query.order, count: count)
-        }
+        // The newest rows are in memory. Where they fill the window, each database is asked for one row only.
+        var window = unsaved?.entries(after: place, count) ?? []
+        var worst: SearchEntry? { window.count == count ? window.last : nil }
+        let saved = try self.run(query, scan, self.live, unsaved, source: 0, count: count, worst: worst)
+        window = Self.merge(saved, window, by: query.order, count: count)
         for (index, source) in sources.enumerated() {
-            let worst = window.count == count ? window.last : nil
             let run = try self.withSource(source) {
                 try self.run(query, scan, $0, unsaved, source: index + 1, count: count, worst: worst)
             }

@@ -16,21 +16,21 @@ package struct UnsavedRows: Sendable {
 protocol DifferingTable: Sendable {
     var layout: [Column] { get }
     /// Saved rows that are others by now, or gone.
-    var hidden: Set<Int64> { get }
+    var hidden: Set<Key> { get }
 
     /// Visits every row with the values of some columns.
     ///
     /// - Parameter wanted: a bit for each column.
     func visit(_ wanted: UInt64, _ take: (_ place: Int, _ values: [IndexValue?]) -> Void)
 
-    /// All columns of a row by their names.
-    func columns(_ place: Int) -> [String: ViewValue]
+    /// All columns of a row, in the order of `layout`.
+    func values(_ place: Int) -> [ViewValue]
 }
 
 struct DifferingRows<Element: Record>: DifferingTable {
     let layout: [Column]
     var rows: [Element] = []
-    var hidden: Set<Int64> = []
+    var hidden: Set<Key> = []
 
     @_specialize(where Element == ProcessInstanceRecord)
     func visit(_ wanted: UInt64, _ take: (Int, [IndexValue?]) -> Void) {
@@ -43,11 +43,12 @@ struct DifferingRows<Element: Record>: DifferingTable {
         }
     }
 
-    func columns(_ place: Int) -> [String: ViewValue] {
+    @_specialize(where Element == ProcessInstanceRecord)
+    func values(_ place: Int) -> [ViewValue] {
         var row = rows[place]
         var collector = ValueCollector()
         row.fields(&collector)
-        return Dictionary(uniqueKeysWithValues: zip(layout.lazy.map(\.name), collector.values.lazy.map(ViewValue.init)))
+        return collector.values.map(ViewValue.init)
     }
 }
 
@@ -76,14 +77,15 @@ extension RecordTable {
     func differingRows(_ id: Element.ID? = nil) -> DifferingRows<Element> {
         var found = DifferingRows<Element>(layout: columns)
         let committed = committedRows()
+        let open = changes.begins.first ?? .max
         func take(_ place: Int) {
             let slot = layer.slots[place]
-            if slot.isStored, frozen?.places[slot.id] == nil { found.hidden.insert(slot.id.number) }
-            if let row = committed[place] ?? layer.rows[place] { found.rows.append(row) }
+            if slot.isStored, frozen?.places[slot.id] == nil { found.hidden.insert(Key(slot.id.number)) }
+            if let row = (slot.notedAt >= open ? committed[place] : nil) ?? layer.rows[place] { found.rows.append(row) }
         }
         func takeFrozen(_ place: Int, _ frozen: RowLayer<Element>) {
             let slot = frozen.slots[place]
-            if slot.isStored { found.hidden.insert(slot.id.number) }
+            if slot.isStored { found.hidden.insert(Key(slot.id.number)) }
             // What has changed since then is in the layer over it.
             if layer.places[slot.id] == nil, let row = frozen.rows[place] { found.rows.append(row) }
         }

@@ -49,7 +49,11 @@ final class UnsavedSearch {
     /// Those that pass the filter, in their order. Their source is the complement of their place.
     private let found: [SearchEntry]
     /// Instances that are here: the history may have them as well, by now also those that were active.
-    private let instances: Set<Int64>
+    private let instances: [Key]
+    /// Made when the first row of the history gets as far as that.
+    private lazy var instanceSet = Set(self.instances)
+    /// For each field of the view, the column of its own table that it comes from.
+    private let ownColumns: [Int?]
     /// Fields of saved definitions that were shown lately.
     private var definitions: [ViewValue: [String: ViewValue]] = [:]
 
@@ -71,18 +75,25 @@ final class UnsavedSearch {
         }
         self.found = found
         let instances = query.concernsHistory ? rows.instances.rows : []
-        self.instances = Set(instances.lazy.map(\.key.rawValue))
+        self.instances = instances.map(\.key)
+        self.ownColumns = rows.view.fields.map { field in
+            switch field.source {
+            case .own: rows.table.position(of: field.name)
+            case .words(let column, _): rows.table.position(of: column)
+            case .instance, .definition, .kinds, .constant, .computed: nil
+            }
+        }
     }
 
     /// Saved rows that do not count.
-    var hidden: [Int64] { Array(self.rows.table.hidden) }
+    var hidden: [Int64] { self.rows.table.hidden.map(\.rawValue) }
     var count: Int { self.found.count }
-    var presentInstances: [Int64] { Array(self.instances) }
+    var presentInstances: [Int64] { self.instances.map(\.rawValue) }
 
     /// Whether what a database has is not to be shown: a row that is another one here, or anything of an instance that
     /// has not left the state.
     func hides(_ key: Int64, inHistory: Bool) -> Bool {
-        inHistory ? self.instances.contains(key) : self.rows.table.hidden.contains(key)
+        inHistory ? self.instanceSet.contains(Key(key)) : self.rows.table.hidden.contains(Key(key))
     }
 
     func entries(after place: SearchEntry?, _ count: Int) -> [SearchEntry] {
@@ -94,21 +105,21 @@ final class UnsavedSearch {
 
     /// - Parameter live: has what belongs to the row and is not in memory.
     func row(_ entry: SearchEntry, over live: SearchDatabase) throws -> ViewRow {
-        let own = self.rows.table.columns(~entry.source)
+        let own = self.rows.table.values(~entry.source)
         let instance = try self.instance(of: own, live)
-        let values = try self.rows.view.fields.map { field -> ViewValue in
+        let definition = try self.definition(instance("processDefinitionKey"), live)
+        let values = try zip(self.rows.view.fields, self.ownColumns).map { field, column -> ViewValue in
             switch field.source {
-            case .own: return own[field.name] ?? .null
-            case .words(let column, let words):
-                guard case .integer(let number)? = own[column] else { return .null }
+            case .own: return column.map { own[$0] } ?? .null
+            case .words(_, let words):
+                guard let column, case .integer(let number) = own[column] else { return .null }
                 return words.first { $0.numbers.contains(number) }.map { .text($0.word) } ?? .null
             case .constant(let value): return value
-            case .instance(let column): return instance[column ?? field.name] ?? .null
-            case .definition(let column):
-                return try self.definition(instance["processDefinitionKey"], live)[column ?? field.name] ?? .null
+            case .instance(let column): return instance(column ?? field.name) ?? .null
+            case .definition(let column): return definition[column ?? field.name] ?? .null
             case .computed where field.name == "hasIncident":
                 // No incident has changed since the state was saved.
-                guard self.rows.table.hidden.contains(entry.key) else { return .integer(0) }
+                guard self.rows.table.hidden.contains(Key(entry.key)) else { return .integer(0) }
                 return try Self.row(self.rows.view, .integer(entry.key), live)[field.name] ?? .integer(0)
             case .kinds, .computed: preconditionFailure("Expected a field that rows in memory have, but got \(field)")
             }
@@ -116,10 +127,18 @@ final class UnsavedSearch {
         return ViewRow(values: values)
     }
 
-    private func instance(of own: [String: ViewValue], _ live: SearchDatabase) throws -> [String: ViewValue] {
-        guard self.rows.view != .processInstance, let key = own["processInstanceKey"] else { return own }
-        let place = self.rows.instances.rows.firstIndex { .integer($0.key.rawValue) == key }
-        return try place.map { self.rows.instances.columns($0) } ?? Self.row(.processInstance, key, live)
+    /// The fields of the instance that a row belongs to, by name.
+    private func instance(of own: [ViewValue], _ live: SearchDatabase) throws -> (String) -> ViewValue? {
+        let (table, instances) = (self.rows.table, self.rows.instances)
+        guard self.rows.view != .processInstance, let column = table.position(of: "processInstanceKey") else {
+            return { table.position(of: $0).map { own[$0] } }
+        }
+        guard let place = instances.rows.firstIndex(where: { .integer($0.key.rawValue) == own[column] }) else {
+            let saved = try Self.row(.processInstance, own[column], live)
+            return { saved[$0] }
+        }
+        let values = instances.values(place)
+        return { instances.position(of: $0).map { values[$0] } }
     }
 
     /// Saved definitions do not change.
@@ -138,4 +157,8 @@ final class UnsavedSearch {
         }
         return Dictionary(uniqueKeysWithValues: zip(view.fields.map(\.name), row.values))
     }
+}
+
+extension DifferingTable {
+    fileprivate func position(of column: String) -> Int? { self.layout.firstIndex { $0.name == column } }
 }

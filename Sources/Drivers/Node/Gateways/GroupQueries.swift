@@ -39,6 +39,7 @@ struct GroupQueries: Sendable {
 
     /// How long a query waits to be sure that it shows everything.
     private static let readPatience = Duration.seconds(5)
+    private static let attemptsInMemory = 4
 
     /// Lays what is in memory over what is saved: nobody waits for a save, and no instance is saved for it.
     ///
@@ -52,8 +53,12 @@ struct GroupQueries: Sendable {
         guard consistency == .linearizable, SQLiteState.viewsInMemory.contains(view) else { return nil }
         try checkServes()
         try await passReadBarrier(.current)
-        guard let rows = await runner.glances.ask(view, key: key) else { return nil }
-        return try await read { try body($0, rows) }
+        // A save that ends in between makes the rows useless. Asking for another save would do that to other queries.
+        for _ in 0..<Self.attemptsInMemory {
+            guard let rows = await runner.glances.ask(view, key: key) else { return nil }
+            if let value = try await read({ try body($0, rows) }) { return value }
+        }
+        return nil
     }
 
     private func query<Value: Sendable>(
