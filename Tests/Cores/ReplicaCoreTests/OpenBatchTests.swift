@@ -10,6 +10,11 @@ import Testing
 @Suite struct OpenBatchTests {
     private static let gap = ReplicaLimits().openBatchMilliseconds
 
+    @Test(arguments: Transcript.names("batches"))
+    func `a conversation goes as it is written down`(name: String) throws {
+        try Transcript.check(name, take: try BatchConversation().take)
+    }
+
     @Test func `a command does not wait for those that are on their way`() throws {
         let harness = try ReplicaHarness()
         try harness.define()

@@ -89,6 +89,34 @@ import Testing
         }
     }
 
+    @Test func `a save that fails at any of its writes loses nothing, and the next one succeeds`() throws {
+        var failures = 0
+        for writes in 0..<1_000 {
+            // given: rows that are being saved, and a change on top of them
+            let disk = SimulatedDisk()
+            let state = try SQLiteState(folder: "state", options: StateOptions(vfs: disk.name))
+            try state.begin()
+            for counter in 1...100 as ClosedRange<Int64> { try state.insert(Sample.job(counter)) }
+            try state.beginSaving(Sample.position(1))
+            try state.begin()
+            try state.setJobActivated(Sample.key(7), worker: "w", deadline: 5, at: 4)
+            state.keep()
+            let digest = state.digest
+
+            // when
+            disk.fail(.write, with: .full, after: writes)
+            if (try? state.endSaving()) != nil { break }
+            failures += 1
+            disk.heal()
+
+            // then
+            #expect(state.digest == digest && state.position.appliedIndex == .zero)
+            try state.commit(Sample.position(2))
+            #expect(try SQLiteState.recomputeDigest(state.database) == digest)
+        }
+        #expect(failures > 1 && failures < 1_000)
+    }
+
     @Test func `rows that swap what only one may have are stored`() throws {
         let state = try openState()
         try state.insert(Sample.variable(1, instance: 1, name: "a"))
