@@ -58,6 +58,7 @@ let package = Package(
             pkgConfig: "expat",
             providers: [.apt(["libexpat1-dev"])]
         ),
+        .systemLibrary(name: "CFileIdentity", path: "Sources/CLibraries/CFileIdentity"),
         .systemLibrary(
             name: "CLibuv",
             path: "Sources/CLibraries/CLibuv",
@@ -217,7 +218,12 @@ let package = Package(
             path: "Sources/Edges/RaftLog",
             swiftSettings: optimised
         ),
-        .target(name: "StorageFiles", path: "Sources/Edges/StorageFiles", swiftSettings: optimised),
+        .target(
+            name: "StorageFiles",
+            dependencies: ["CFileIdentity"],
+            path: "Sources/Edges/StorageFiles",
+            swiftSettings: optimised
+        ),
         .target(name: "SQLite", dependencies: ["CSQLite"], path: "Sources/Edges/SQLite", swiftSettings: optimised),
         .target(
             name: "SimulatedDisk",

@@ -16,6 +16,8 @@ final class GroupMailbox: Sendable {
     private let inbox = Mutex(Inbox())
     /// Set with each input, so that a look at the inbox needs no lock.
     private let hasArrivals = Atomic<Bool>(false)
+    /// Until when `watch` does nothing.
+    private let crowdedUntil = Mutex(ContinuousClock.now)
     private let condition = NSCondition()
     private let clock: NodeClock
 
@@ -70,8 +72,15 @@ final class GroupMailbox: Sendable {
     func watch(nanoseconds: Int64) {
         hasArrivals.store(false, ordering: .relaxed)
         guard inbox.withLock({ $0.arrived.inputs.isEmpty && !$0.isStopping }) else { return }
-        let end = ContinuousClock.now + .nanoseconds(nanoseconds)
-        while !hasArrivals.load(ordering: .acquiring), ContinuousClock.now < end { sched_yield() }
+        var now = ContinuousClock.now
+        guard crowdedUntil.withLock({ now >= $0 }) else { return }
+        let end = now + .nanoseconds(nanoseconds)
+        while !hasArrivals.load(ordering: .acquiring), now < end {
+            sched_yield()
+            now = .now
+        }
+        // A busy neighbour keeps the core for its whole time slice, whereas a sleeping thread is woken at once.
+        if now > end + .milliseconds(1) { crowdedUntil.withLock { $0 = now + .milliseconds(250) } }
     }
 
     /// What has arrived by now.

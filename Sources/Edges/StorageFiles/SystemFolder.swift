@@ -73,10 +73,12 @@ package final class SystemFolder: StorageFolder {
 final class SystemFile: StorageFile {
     private let path: String
     private let descriptor: Int32
+    private let identity: FileIdentity?
 
     init(_ path: String, _ descriptor: Int32) {
         self.path = path
         self.descriptor = descriptor
+        self.identity = FileIdentity(descriptor: descriptor)
     }
 
     deinit { close(self.descriptor) }
@@ -126,12 +128,7 @@ final class SystemFile: StorageFile {
         guard fdatasync(self.descriptor) == 0 else { throw .system("sync '\(self.path)'", isSync: true) }
     }
 
-    func isInPlace() -> Bool {
-        var found = stat()
-        var own = stat()
-        guard stat(self.path, &found) == 0, fstat(self.descriptor, &own) == 0 else { return false }
-        return found.st_dev == own.st_dev && found.st_ino == own.st_ino
-    }
+    func isInPlace() -> Bool { self.identity != nil && FileIdentity(path: self.path) == self.identity }
 }
 
 extension StorageError {

@@ -98,7 +98,7 @@ enum Project {
         "Gateway": Rule(ours: ["Comparison", "Identifiers", "Outcomes", "ProcessEngine"], isPure: true),
         "Health": Rule(ours: ["RaftCore"], isPure: true),
         "SQLite": Rule(ours: ["CSQLite"]),
-        "StorageFiles": Rule(ours: []),
+        "StorageFiles": Rule(ours: ["CFileIdentity"]),
         "RaftLog": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"]),
         "StateStore": Rule(ours: [
             "Comparison", "Compression", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "Records",
@@ -157,7 +157,7 @@ enum Project {
     ]
 
     private static let librariesInC: Set<String> = [
-        "CConsoleSite", "CExpat", "CLibuv", "COpenSSL", "CSQLite", "CZstd",
+        "CConsoleSite", "CExpat", "CFileIdentity", "CLibuv", "COpenSSL", "CSQLite", "CZstd",
     ]
 
     @Test func `each target imports only what the table allows`() throws {

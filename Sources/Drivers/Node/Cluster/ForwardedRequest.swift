@@ -27,6 +27,9 @@ enum ForwardedRequest: Hashable, Sendable {
 
     static let version: UInt8 = 2
 
+    /// Whether these bytes are a client's command of more than 4 KiB. Commands may overtake each other.
+    static func isLargeCommand(_ bytes: [UInt8]) -> Bool { bytes.count > 4 << 10 && bytes.starts(with: [version, 0]) }
+
     /// Requests and all kinds of answers begin with their version.
     static func checkVersion(of what: String, _ reader: inout ByteReader) throws {
         let found = try reader.byte()

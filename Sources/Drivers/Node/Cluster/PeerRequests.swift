@@ -18,6 +18,12 @@ struct PeerRequests: Sendable {
 
     /// Carries out what another node asks for.
     func handle(_ incoming: IncomingRequest) {
+        // Heartbeats wait while the transport's thread decodes. A small command takes less than waking another thread.
+        guard ForwardedRequest.isLargeCommand(incoming.payload) else { return carryOut(incoming) }
+        Task { carryOut(incoming) }
+    }
+
+    private func carryOut(_ incoming: IncomingRequest) {
         let request: ForwardedRequest
         do {
             request = try ForwardedRequest(decoding: incoming.payload)
