@@ -47,17 +47,18 @@ struct NodeBase: Sendable {
         ComparisonAnswers(groups: groups, threads: queryThreads, clock: clock)
     }
 
+    /// - Parameter forRepair: see `RaftLogOptions.discardsOlderSegments`.
     static func openLog(
         _ folder: DataFolder,
+        forRepair: Bool = false,
         onFailure: @escaping @Sendable (String) -> Void
     ) throws -> any DurableLog {
-        try SegmentRaftLog(
+        var options = RaftLogOptions(mustExist: folder.hasLog, onFailure: { onFailure("the log's disk failed: \($0)") })
+        options.discardsOlderSegments = forRepair
+        return try SegmentRaftLog(
             path: "\(folder.path)/log",
             identity: LogIdentity(node: NodeID(folder.identity.nodeID), directory: folder.identity.directoryID),
-            options: RaftLogOptions(
-                mustExist: folder.hasLog,
-                onFailure: { onFailure("the log's disk failed: \($0)") }
-            )
+            options: options
         )
     }
 }

@@ -2,6 +2,7 @@ import ClusterTransport
 package import Logging
 import ProcessEngine
 import RaftCore
+import RaftLog
 import ReplicaCore
 import StateStore
 import Synchronization
@@ -61,7 +62,7 @@ package final class ThalwegNode: Sendable {
     }
 
     /// Opens the data folder and recovers. A node that is alone takes the lead of all groups at once; one of a cluster
-    /// looks for the others; one of a cluster whose state is damaged gets another member's first.
+    /// looks for the others; one of a cluster whose state or log is damaged gets its leader's state first.
     ///
     /// - Throws: what keeps it from starting, in words for the operator.
     package static func start(configuration: NodeConfiguration, logger: Logger) async throws -> ThalwegNode {
@@ -73,21 +74,37 @@ package final class ThalwegNode: Sendable {
                 "the state is damaged; another member's takes its place before this node starts",
                 metadata: ["error": "\(failure)"]
             )
-            let results = try await StateReset.run(
-                dataFolder: configuration.dataFolder,
-                members: nil,
-                timeout: .seconds(600),
-                logger: logger
-            )
-            for result in results {
-                logger.notice(
-                    "the state was replaced",
-                    metadata: [
-                        "group": "\(result.group)", "raft.index": "\(result.index)", "node": "\(result.leader)",
-                    ]
-                )
+            try await reset(.allGroups, configuration, logger)
+        } catch let failure as RaftLogError where failure.code == .corrupted {
+            guard try ClusterSettings.load(folder: configuration.dataFolder) != nil else {
+                throw NodeFailure("\(failure). Put back what is missing, or restore a backup")
             }
-            return try ThalwegNode(configuration: configuration, logger: logger)
+            logger.critical(
+                "the log is damaged; trying to repair this node from its leader before it starts",
+                metadata: ["error": "\(failure)"]
+            )
+            try await reset(.lostEntries, configuration, logger)
+        }
+        return try ThalwegNode(configuration: configuration, logger: logger)
+    }
+
+    private static func reset(
+        _ scope: StateReset.Scope,
+        _ configuration: NodeConfiguration,
+        _ logger: Logger
+    ) async throws {
+        let results = try await StateReset.run(
+            dataFolder: configuration.dataFolder,
+            members: nil,
+            scope: scope,
+            timeout: .seconds(600),
+            logger: logger
+        )
+        for result in results {
+            logger.notice(
+                "the state was replaced",
+                metadata: ["group": "\(result.group)", "raft.index": "\(result.index)", "node": "\(result.leader)"]
+            )
         }
     }
 

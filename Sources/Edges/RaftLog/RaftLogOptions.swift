@@ -43,6 +43,10 @@ package struct RaftLogOptions: Sendable {
     /// Without syncs the log breaks its promise; only for tests of the tests.
     package var isSynced: Bool
     package var settling: Settling
+    /// Opens a damaged log for repair. The last segment has each group's term, vote and last index; entries in older
+    /// segments count as lost, and the first write removes those segments. That write must bring a snapshot for every
+    /// group that fails `verify` (decision 62).
+    package var discardsOlderSegments = false
     /// Called once, on the thread that met it, when the disk fails: raise the alarm and exit.
     package var onFailure: (@Sendable (RaftLogError) -> Void)?
 

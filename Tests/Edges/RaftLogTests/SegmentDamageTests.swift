@@ -164,6 +164,49 @@ struct SegmentDamageTests {
         }
     }
 
+    @Test(arguments: [1, 3])
+    func `a log that lacks an older segment keeps its promises, and a snapshot repairs it`(missing: Int) throws {
+        // given
+        var files = try Self.files()
+        let before = try Self.open(files).status(of: .one)
+        files[Self.name(missing)] = nil
+        let disk = SimulatedDisk(DiskImage(files: files))
+        let log = try LogFixture.open(on: disk, mustExist: true) { $0.discardsOlderSegments = true }
+        #expect(try log.status(of: .one) == before)
+        #expect(throws: RaftLogError.self) { try log.verify(.one) }
+        #expect(disk.image.contents(of: Self.name(2)) == files[Self.name(2)], "opening removes nothing")
+
+        // when
+        let snapshot = SnapshotMetadata(index: LogIndex(120), term: Term(1), configuration: .three)
+        try log.append(LogWrite(group: .one, incarnation: .first, snapshot: snapshot, stateGeneration: 1))
+        try log.append(LogWrite(group: .one, incarnation: .first, entries: Self.entries(121...122)))
+
+        // then
+        let repaired = try LogFixture.open(on: SimulatedDisk(disk.afterPowerCut(.losesAll)), mustExist: true)
+        #expect(try repaired.all() == Self.entries(121...122))
+    }
+
+    @Test func `a log that lacks its last segment cannot be opened for repair`() throws {
+        var files = try Self.files()
+        files[Self.name(files.keys.count { $0.hasPrefix("/segment-0") })] = nil
+
+        let error = #expect(throws: RaftLogError.self) {
+            try LogFixture.open(on: SimulatedDisk(DiskImage(files: files))) { $0.discardsOlderSegments = true }
+        }
+
+        #expect(error?.code == .corrupted)
+    }
+
+    @Test func `an inspection names a segment that was deleted while the log is open`() throws {
+        let disk = SimulatedDisk(DiskImage(files: try Self.files()))
+        let log = try LogFixture.open(on: disk, mustExist: true)
+
+        disk.delete(Self.name(3))
+
+        let findings = try log.inspect { _ in }
+        #expect(findings.count == 1 && findings.allSatisfy { $0.contains("Expected segment 3 of the log") })
+    }
+
     @Test func `a segment that is cut, empty or in the place of another is refused`() throws {
         let files = try Self.files()
         let last = Self.name(files.keys.filter { $0.hasPrefix("/segment-0") }.count)

@@ -1,6 +1,7 @@
 import Foundation
 import JSON
 import ProcessKit
+import Randomness
 import Testing
 
 /// Nodes that get their state as a snapshot: one that joins, one whose own is damaged.
@@ -69,6 +70,32 @@ import Testing
             try await cluster[2].stop()
             try await cluster[3].call(.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#))
             #expect(try await Self.count(cluster[1]) == 7)
+        }
+    }
+
+    @Test func `a node that lacks a segment in the middle of its log names it and repairs itself`() async throws {
+        try await TestCluster.with { cluster in
+            // given: a log of three segments or more, filled with what hardly compresses
+            try await cluster.start(1, 2, 3)
+            try await Self.createInstances(cluster)
+            var random = SplitMix64(seed: 1)
+            let noise = (0..<125_000).map { _ in random.next() }.withUnsafeBytes { Data($0).base64EncodedString() }
+            let body = #"{"processDefinitionId":"one-task","variables":{"noise":"\#(noise)"}}"#
+            for _ in 0..<18 { try await cluster[3].call(.post("/v2/process-instances", body)) }
+            #expect(try await Self.count(cluster[3]) == 23)
+            try await cluster[3].stop()
+            try #require(FileManager.default.fileExists(atPath: "\(cluster[3].data)/log/segment-0000000003.log"))
+
+            // when
+            try FileManager.default.removeItem(atPath: "\(cluster[3].data)/log/segment-0000000002.log")
+            try await onOwnThread { try cluster[3].launch() }
+
+            // then: it has everything, and counts towards the quorum
+            for node in 1...3 { try await cluster.untilHealthy(node) }
+            #expect(cluster[3].log.contains("Expected segment 2 of the log"))
+            try await cluster[2].stop()
+            try await cluster[3].call(.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#))
+            #expect(try await Self.count(cluster[3]) == 24)
         }
     }
 

@@ -23,6 +23,13 @@ package struct StateReset {
         package var leader: UInt64
     }
 
+    /// Which groups get a new state.
+    package enum Scope: Sendable {
+        case allGroups
+        /// Those with entries outside the last segment of a damaged log.
+        case lostEntries
+    }
+
     private struct Plan {
         var status: RaftLog.GroupStatus
         var folder: StateFolder
@@ -48,6 +55,7 @@ package struct StateReset {
     package static func run(
         dataFolder: String,
         members: [ClusterMember]?,
+        scope: Scope = .allGroups,
         timeout: Duration,
         logger: Logger
     ) async throws -> [Result] {
@@ -84,7 +92,7 @@ package struct StateReset {
             deadline: clock.now + timeout.milliseconds
         )
         do {
-            let results = try await reset.run()
+            let results = try await reset.run(scope)
             await transport.stop()
             return results
         } catch {
@@ -93,14 +101,17 @@ package struct StateReset {
         }
     }
 
-    private func run() async throws -> [Result] {
-        // All logs are looked at before anything is changed.
-        let groups = try log.groups()
-        for group in groups { try check(group) }
+    private func run(_ scope: Scope) async throws -> [Result] {
         var results: [Result] = []
-        for group in groups {
+        var writes: [LogWrite] = []
+        for group in try log.groups() {
+            if scope == .lostEntries, (try? log.verify(group)) != nil {
+                // Changes nothing, but lets the log drop its older segments.
+                writes.append(LogWrite(group: group, incarnation: try log.status(of: group).incarnation))
+                continue
+            }
             let plan = try await fetch(group)
-            try install(plan)
+            writes.append(try install(plan))
             results.append(
                 Result(
                     group: plan.manifest.group,
@@ -110,22 +121,14 @@ package struct StateReset {
                 )
             )
         }
+        // One write for all groups: until it is durable, the log has lost nothing that it had.
+        try log.append(writes)
         return results
-    }
-
-    /// What the node has promised must be there in full; else it must not take part any more.
-    private func check(_ group: GroupID) throws {
-        do {
-            _ = try log.status(of: group)
-            try log.verify(group)
-        } catch {
-            throw StateReset.unsound(error, settings)
-        }
     }
 
     private static func openLog(_ folder: DataFolder, _ settings: ClusterSettings) throws -> any DurableLog {
         do {
-            return try NodeBase.openLog(folder) { _ in }
+            return try NodeBase.openLog(folder, forRepair: true) { _ in }
         } catch {
             throw unsound(error, settings)
         }
@@ -169,7 +172,8 @@ package struct StateReset {
 
     // MARK: Installing
 
-    private func install(_ plan: Plan) throws {
+    /// - Returns: the write that makes the new state current.
+    private func install(_ plan: Plan) throws -> LogWrite {
         try SnapshotInstaller.install(
             plan.manifest,
             from: "\(plan.folder.path)/incoming",
@@ -178,13 +182,11 @@ package struct StateReset {
             in: plan.folder,
             options: GroupStarter.stateOptions
         )
-        try log.append(
-            LogWrite(
-                group: plan.status.group,
-                incarnation: plan.status.incarnation,
-                snapshot: try SnapshotExchange.metadata(of: plan.manifest),
-                stateGeneration: plan.generation
-            )
+        return LogWrite(
+            group: plan.status.group,
+            incarnation: plan.status.incarnation,
+            snapshot: try SnapshotExchange.metadata(of: plan.manifest),
+            stateGeneration: plan.generation
         )
     }
 }

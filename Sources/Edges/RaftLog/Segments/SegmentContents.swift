@@ -27,7 +27,12 @@ struct SegmentContents {
     /// Reads what is there and makes it durable; makes a log if there is none, unless it must exist.
     static func open(_ folder: SegmentFolder, _ options: RaftLogOptions) throws -> SegmentContents {
         try folder.folder.remove(SegmentName.new)
-        guard let contents = try SegmentContents(reading: folder, cacheBytes: options.cacheBytes) else {
+        let found = try SegmentContents(
+            reading: folder,
+            cacheBytes: options.cacheBytes,
+            lastOnly: options.discardsOlderSegments
+        )
+        guard let contents = found else {
             guard !options.mustExist else { throw folder.emptyError }
             return try SegmentContents(making: folder, cacheBytes: options.cacheBytes)
         }
@@ -50,7 +55,7 @@ struct SegmentContents {
     }
 
     /// Reads what is there; nil if there is no segment.
-    init?(reading folder: SegmentFolder, cacheBytes: Int) throws {
+    init?(reading folder: SegmentFolder, cacheBytes: Int, lastOnly: Bool = false) throws {
         guard let newest = try folder.numbers().max() else { return nil }
         let (head, bytes, batches) = try Self.scan(newest, folder)
         guard !batches.isEmpty else {
@@ -64,7 +69,7 @@ struct SegmentContents {
         self.head = head
         self.oldest = UInt32(needed)
         self.newest = (bytes, batches.count > 1 ? batches.last?.start : nil)
-        for number in self.oldest..<newest { try self.load(number, folder) }
+        for number in self.oldest..<newest where !lastOnly { try self.load(number, folder) }
         try self.apply(batches, bytes, newest)
         guard !self.replay.isSealed else {
             throw RaftLogError(
@@ -76,7 +81,7 @@ struct SegmentContents {
             let expected = "Expected \(head.place.segment.size) bytes of '\(head.name)'"
             throw RaftLogError(.corrupted, "\(expected), but got \(bytes.count): the end of the file is missing")
         }
-        try self.replay.check()
+        if !lastOnly { try self.replay.check() }
     }
 
     // MARK: Reading

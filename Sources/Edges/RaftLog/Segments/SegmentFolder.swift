@@ -9,7 +9,8 @@ struct SegmentFolder {
     let preallocates: Bool
     let isSynced: Bool
 
-    private static let zeros = [UInt8](repeating: 0, count: 1 << 20)
+    /// Linux caches a file in pieces as large as its first writes, and every sync walks a whole piece.
+    private static let zeros = [UInt8](repeating: 0, count: 64 << 10)
 
     init(_ folder: any StorageFolder, _ identity: LogIdentity, _ options: RaftLogOptions) {
         self.folder = folder
@@ -34,8 +35,7 @@ struct SegmentFolder {
         guard let file = try self.folder.open(SegmentName.segment(segment)) else {
             throw RaftLogError(
                 .corrupted,
-                "Expected segment \(segment) of the log, but there is no file '\(self.path(of: segment))'. "
-                    + "Put it back, or replace the node"
+                "Expected segment \(segment) of the log, but there is no file '\(self.path(of: segment))'"
             )
         }
         return file
@@ -97,7 +97,7 @@ struct SegmentFolder {
     /// Takes a segment away. It may come back after a power cut; whoever opens the log knows that it is not needed.
     func remove(_ segment: UInt32, mayReuse: Bool) throws {
         let name = SegmentName.segment(segment)
-        if mayReuse, try self.folder.open(SegmentName.spare) == nil {
+        if mayReuse, try self.folder.open(SegmentName.spare) == nil, try self.folder.open(name) != nil {
             try self.folder.rename(name, to: SegmentName.spare)
         } else {
             try self.folder.remove(name)

@@ -162,6 +162,8 @@ struct SegmentIndex {
         var bytes = 0
         for run in places.runs[places.position({ $0.end <= first })...] {
             guard bytes <= maxBytes, let part = run.clamped(to: first.rawValue..<last.rawValue + 1) else { break }
+            // A log that is opened for repair has gaps.
+            guard part.first == found.last?.end ?? part.first else { break }
             found.append(part)
             bytes += Int(part.bytes)
         }

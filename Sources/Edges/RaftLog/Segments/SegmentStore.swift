@@ -189,15 +189,23 @@ final class SegmentStore {
         var findings: [String] = []
         var next: UInt32 = 0
         while true {
-            let inspection: SegmentInspection? = try self.lock.withLock {
-                next = max(next, self.oldest)
-                guard next <= self.written.segment else { return nil }
-                let end = next == self.written.segment ? self.written.end : nil
-                return SegmentInspection(file: try self.file(of: next), name: self.folder.path(of: next), end: end)
+            do {
+                guard let inspection = try self.inspection(from: &next) else { return findings }
+                if let finding = try inspection.finding(pause) { findings.append(finding) }
+            } catch let missing as RaftLogError where missing.code == .corrupted {
+                findings.append(missing.description)
             }
-            guard let inspection else { return findings }
-            if let finding = try inspection.finding(pause) { findings.append(finding) }
             next += 1
+        }
+    }
+
+    /// Of the first segment from `next` on that is still needed.
+    private func inspection(from next: inout UInt32) throws -> SegmentInspection? {
+        try self.lock.withLock {
+            next = max(next, self.oldest)
+            guard next <= self.written.segment else { return nil }
+            let end = next == self.written.segment ? self.written.end : nil
+            return SegmentInspection(file: try self.file(of: next), name: self.folder.path(of: next), end: end)
         }
     }
 
