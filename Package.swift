@@ -26,6 +26,7 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
 let hummingbirdCore: Target.Dependency = .product(name: "HummingbirdCore", package: "hummingbird")
 let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
@@ -183,7 +184,7 @@ let package = Package(
             dependencies: [
                 "BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+                nioSSL,
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system"),
             ],
@@ -207,7 +208,7 @@ let package = Package(
             name: "HTTPAPI",
             dependencies: [
                 "Comparison", "Console", "Gateway", "Identifiers", "InstalledModules", "JSON", "Outcomes",
-                "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
+                "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
             ],
             path: "Sources/Edges/HTTPAPI",
             swiftSettings: settings

@@ -1,5 +1,5 @@
 /// Where and within which bounds the API is served. Which addresses are safe is decided by the caller.
-package struct HTTPAPIConfiguration: Hashable, Sendable {
+package struct HTTPAPIConfiguration: Sendable {
     /// Bounds for what clients may send and for how long they may wait.
     package struct Limits: Hashable, Sendable {
         /// Size of a JSON body in bytes; a larger one is answered with 413.
@@ -36,6 +36,10 @@ package struct HTTPAPIConfiguration: Hashable, Sendable {
     /// 0 takes any free port; see `onServerRunning` of `makeServer`.
     package var port: Int
     package var limits: Limits
+    /// Nil serves plain text.
+    package var tls: ServerTLS?
+    /// The names that a request's `Host` may have besides IP addresses, in lower case.
+    package var hostNames: Set<String> = ["localhost"]
     /// The Camunda version whose API is served; clients choose their features by it (`gatewayVersion`).
     package var compatibleVersion: String
 

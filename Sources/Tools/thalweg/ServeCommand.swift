@@ -28,7 +28,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: ArgumentHelp("The folder to keep all data in.", valueName: "folder"))
     var data = "./thalweg-data"
 
-    @Option(name: .long, help: "The address to listen on. Any but a loopback address needs --insecure.")
+    @Option(name: .long, help: "The address to listen on. Any but loopback needs --tls-client-ca or --insecure.")
     var host = "127.0.0.1"
 
     @Option(name: .long, help: "The port to listen on; 0 takes any free one and says which.")
@@ -46,8 +46,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: "What to log: trace, debug, info, notice, warning, error or critical.")
     var logLevel = "notice"
 
-    @Flag(name: .long, help: "Listen on an address others can reach although there is no TLS and no login yet.")
-    var insecure = false
+    @OptionGroup(title: "Access") var access: AccessOptions
 
     /// Whoever started this process holds the other end of its input, so it ends with them, however they end.
     @Flag(name: .long, help: .hidden)
@@ -141,12 +140,7 @@ struct ServeCommand: AsyncParsableCommand {
             let (least, most) = (Self.openBatchBounds.lowerBound, Self.openBatchBounds.upperBound)
             throw ValidationError("Expected --open-batches of \(least) to \(most), but got \(openBatches).")
         }
-        guard insecure || ["127.0.0.1", "::1", "localhost"].contains(host) else {
-            throw ValidationError(
-                "Expected a loopback address, but got '\(host)': this version has no TLS and no login, so everybody "
-                    + "who can reach that address could do everything. Add --insecure if that is what you want."
-            )
-        }
+        try access.check(host: host)
         guard let level = Logger.Level(rawValue: logLevel) else {
             throw ValidationError("Expected a log level like 'info' or 'warning', but got '\(logLevel)'.")
         }
@@ -214,6 +208,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func serve(_ configuration: NodeConfiguration, logger: Logger) async throws {
         let (data, host) = (data, host)
+        let api = try access.configuration(host: host, port: port)
         let node: ThalwegNode
         do {
             node = try await ThalwegNode.start(configuration: configuration, logger: logger)
@@ -221,7 +216,7 @@ struct ServeCommand: AsyncParsableCommand {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
         let server = HTTPAPI.makeServer(
-            configuration: HTTPAPIConfiguration(host: host, port: port),
+            configuration: api,
             commands: node.commands,
             queries: node.queries,
             status: node.status,
@@ -230,9 +225,8 @@ struct ServeCommand: AsyncParsableCommand {
             onServerRunning: { port in
                 node.setPort(port)
                 let shownHost = host.contains(":") ? "[\(host)]" : host
-                print(
-                    "thalweg \(ThalwegVersion.current) is listening on http://\(shownHost):\(port) (data in \(data))"
-                )
+                let url = "\(api.tls == nil ? "http" : "https")://\(shownHost):\(port)"
+                print("thalweg \(ThalwegVersion.current) is listening on \(url) (data in \(data))")
                 fflush(nil)
             }
         )
@@ -240,7 +234,7 @@ struct ServeCommand: AsyncParsableCommand {
             configuration: .init(
                 // Services end in reverse order: leadership is handed over while clients are still served.
                 services: [
-                    .init(service: server), .init(service: CertificateReload(node: node)),
+                    .init(service: server), .init(service: CertificateReload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
                 ],
                 gracefulShutdownSignals: [.sigterm, .sigint],
@@ -319,10 +313,24 @@ private struct LeadershipHandover: Service {
 /// Reads the certificates anew on SIGHUP.
 private struct CertificateReload: Service {
     var node: ThalwegNode
+    var tls: ServerTLS?
+    var logger: Logger
 
     func run() async throws {
         for await _ in await UnixSignalsSequence(trapping: .sighup).cancelOnGracefulShutdown() {
+            reloadTLS()
             node.reloadCertificates()
+        }
+    }
+
+    private func reloadTLS() {
+        guard let tls else { return }
+        do {
+            try tls.reload()
+            logger.notice("reloaded the certificate for clients")
+        } catch {
+            let text = "cannot reload the certificate for clients; the old one stays in use"
+            logger.error("\(text)", metadata: ["error": "\(error)"])
         }
     }
 }

@@ -22,8 +22,11 @@ struct TestServer: Sendable {
     ) async throws {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let ports = AsyncStream<Int>.makeStream()
+        var configuration = HTTPAPIConfiguration(port: 0, limits: limits)
+        // The host of hand-written requests.
+        configuration.hostNames.insert("a")
         let server = HTTPAPI.makeServer(
-            configuration: HTTPAPIConfiguration(port: 0, limits: limits),
+            configuration: configuration,
             commands: gateway,
             queries: gateway,
             status: gateway,

@@ -117,7 +117,7 @@ enum Project {
                 "ProcessEngine",
             ],
             others: [
-                "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "ServiceLifecycle",
+                "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
             ]
         ),
         // Models are checked without a server, by the same code.

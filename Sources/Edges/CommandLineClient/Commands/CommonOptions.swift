@@ -6,7 +6,8 @@ package struct CommonOptions: ParsableArguments {
     @Option(
         name: [.customLong("url"), .customLong("server")],
         help: ArgumentHelp(
-            "The server's address. Default: THALWEG_URL, else \(ServerAddress.standard).",
+            "The server's address, or those of several nodes with commas between them. Default: THALWEG_URL, "
+                + "else \(ServerAddress.standard).",
             valueName: "url"
         )
     )
@@ -43,14 +44,21 @@ package struct CommonOptions: ParsableArguments {
 
     private func settings() throws(ClientFailure) -> ConnectionSettings {
         let text = self.url ?? SystemText.environment("THALWEG_URL") ?? ServerAddress.standard
+        var addresses: [ServerAddress] = []
+        for part in text.split(separator: ",", omittingEmptySubsequences: false) {
+            addresses.append(try ServerAddress(String(part)))
+        }
         return ConnectionSettings(
-            address: try ServerAddress(text),
+            address: addresses[0],
             credentials: try Credentials(
                 token: SystemText.environment("THALWEG_TOKEN"),
                 user: SystemText.environment("THALWEG_USER"),
                 password: SystemText.environment("THALWEG_PASSWORD")
             ),
-            authorityFile: self.authorityFile ?? SystemText.environment("THALWEG_CA_FILE")
+            authorityFile: self.authorityFile ?? SystemText.environment("THALWEG_CA_FILE"),
+            otherAddresses: Array(addresses.dropFirst()),
+            certificateFile: SystemText.environment("THALWEG_CERT_FILE"),
+            keyFile: SystemText.environment("THALWEG_KEY_FILE")
         )
     }
 

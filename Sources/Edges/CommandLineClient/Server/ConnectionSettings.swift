@@ -4,6 +4,11 @@ struct ConnectionSettings: Equatable, Sendable {
     let credentials: Credentials
     /// A PEM file with the certificate authorities to trust instead of the system's.
     let authorityFile: String?
+    /// Other nodes of the same cluster, for when `address` fails.
+    var otherAddresses: [ServerAddress] = []
+    /// A PEM file with the certificate to show to the server, and one with its key if that is not in the first.
+    var certificateFile: String?
+    var keyFile: String?
 }
 
 /// How the client says who it is. Taken from the environment only, since arguments are visible to every local user.

@@ -5,14 +5,17 @@ import NIOHTTP1
 import NIOPosix
 import NIOSSL
 
-/// Sends requests to one server and judges the answers; the only place that knows the HTTP library.
+/// Sends requests to a server and judges the answers; the only place that knows the HTTP library.
 struct ServerConnection: Sendable {
     /// An answer larger than this is not read to its end.
     static let answerBytesLimit = 64 << 20
 
-    let address: ServerAddress
+    private let servers: ServerRotation
     let credentials: Credentials
     private let client: HTTPClient
+
+    /// The node that gets the next request.
+    var address: ServerAddress { self.servers.current }
 
     /// Opens a client for the time of `body` and closes it afterwards.
     static func with<Result>(
@@ -25,19 +28,28 @@ struct ServerConnection: Sendable {
         configuration.timeout.connect = .seconds(5)
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
-        if settings.address.isSecure, let file = settings.authorityFile {
-            var security = TLSConfiguration.makeClientConfiguration()
-            security.trustRoots = .file(file)
-            configuration.tlsConfiguration = security
-        }
+        let servers = ServerRotation(settings.address, others: settings.otherAddresses)
+        if servers.inTurn.contains(where: \.isSecure) { configuration.tlsConfiguration = try Self.security(settings) }
         return try await HTTPClient.withHTTPClient(configuration: configuration) { client in
             let connection = ServerConnection(
-                address: settings.address,
+                servers: servers,
                 credentials: settings.credentials,
                 client: client
             )
             return try await body(connection)
         }
+    }
+
+    private static func security(_ settings: ConnectionSettings) throws(ClientFailure) -> TLSConfiguration {
+        var security = TLSConfiguration.makeClientConfiguration()
+        if let file = settings.authorityFile { security.trustRoots = .file(file) }
+        guard let file = settings.certificateFile else { return security }
+        guard let chain = try? NIOSSLCertificate.fromPEMFile(file),
+            let key = try? NIOSSLPrivateKey(file: settings.keyFile ?? file, format: .pem)
+        else { throw .usage("Expected THALWEG_CERT_FILE and THALWEG_KEY_FILE to name a PEM certificate and its key") }
+        security.certificateChain = chain.map { .certificate($0) }
+        security.privateKey = .privateKey(key)
+        return security
     }
 
     /// Sends the request, again while the server answers 503 (at most ``RetryDelay/requestAttemptLimit`` times, begun
@@ -64,10 +76,28 @@ struct ServerConnection: Sendable {
     }
 
     /// Sends the request once and returns whatever the server answered; throws only where there is no answer.
+    /// A node that cannot be reached is passed over. After any other failure, the next request goes to the next node.
     func exchange(_ request: APIRequest) async throws -> ServerResponse {
+        var untried = self.servers.inTurn
+        while true {
+            let address = untried.removeFirst()
+            do {
+                let response = try await self.exchange(request, with: address)
+                if response.status == 503 { self.servers.leave(address) }
+                return response
+            } catch let problem as TransportProblem {
+                self.servers.leave(address)
+                guard case .notConnected = problem, !untried.isEmpty else {
+                    throw problem.failure(for: request, at: address)
+                }
+            }
+        }
+    }
+
+    private func exchange(_ request: APIRequest, with address: ServerAddress) async throws -> ServerResponse {
         do {
             let response = try await self.client.execute(
-                self.encoded(request),
+                self.encoded(request, for: address),
                 timeout: .milliseconds(Int64(request.timeout.wholeMilliseconds))
             )
             let body = try await response.body.collect(upTo: Self.answerBytesLimit)
@@ -79,12 +109,12 @@ struct ServerConnection: Sendable {
         } catch is NIOTooManyBytesError {
             throw ClientFailure.refused("the server's answer is larger than \(Self.answerBytesLimit) bytes")
         } catch {
-            throw TransportProblem(error).failure(for: request, at: self.address)
+            throw TransportProblem(error)
         }
     }
 
-    private func encoded(_ request: APIRequest) -> HTTPClientRequest {
-        var result = HTTPClientRequest(url: self.address.base + request.root + request.path)
+    private func encoded(_ request: APIRequest, for address: ServerAddress) -> HTTPClientRequest {
+        var result = HTTPClientRequest(url: address.base + request.root + request.path)
         result.method = HTTPMethod(rawValue: request.method.rawValue)
         result.headers.add(name: "accept", value: "application/json, application/problem+json")
         if let value = self.credentials.headerValue { result.headers.add(name: "authorization", value: value) }
@@ -104,7 +134,7 @@ struct ServerConnection: Sendable {
 }
 
 /// Why no answer came, reduced to what matters: was the request surely not executed?
-enum TransportProblem: Equatable, Sendable {
+enum TransportProblem: Error, Equatable {
     /// No connection was made; nothing was sent.
     case notConnected(String)
     /// No encrypted connection was made; nothing was sent.
@@ -132,6 +162,9 @@ enum TransportProblem: Equatable, Sendable {
             }
         } else if let failure = error as? IOError, failure.errnoCode == Self.refusedNumber {
             self = .notConnected("connection refused")
+        } else if error as? NIOSSLError == .uncleanShutdown {
+            // A server that dies sends no closing alert. It may have executed the request.
+            self = .connectionLost("the server closed the connection")
         } else if error is NIOSSLError || error is BoringSSLError || error is NIOSSLExtraError {
             self = .notSecured(String(describing: error))
         } else {
@@ -159,7 +192,8 @@ enum TransportProblem: Equatable, Sendable {
             return ClientFailure(
                 code: .unavailable,
                 message: "cannot make a secure connection to \(address.base): \(reason); "
-                    + "is the address right, and is its certificate authority trusted (--ca-file)?"
+                    + "is the address right, and is its certificate authority trusted (--ca-file)? "
+                    + "if it asks for a client certificate, set THALWEG_CERT_FILE and THALWEG_KEY_FILE"
             )
         case .timedOut:
             return ClientFailure(

@@ -68,6 +68,7 @@ struct APIResponder: Sendable {
 
     private func response(to call: Call, _ route: Route) async -> Response {
         do {
+            try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
             // Who ignores the body has no need of its rest.
             if let refusal = call.request.refusal, call.request.target.keepsBody { throw refusal }

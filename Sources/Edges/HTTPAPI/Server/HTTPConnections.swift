@@ -2,6 +2,7 @@ import HummingbirdCore
 import Logging
 import NIOCore
 import NIOHTTP1
+import NIOSSL
 
 /// Sets up each connection that Hummingbird's server accepts, and waits for its end.
 struct HTTPConnections: ServerChildChannel {
@@ -19,6 +20,9 @@ struct HTTPConnections: ServerChildChannel {
 
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
         channel.eventLoop.makeCompletedFuture {
+            if let tls = self.responder.backend.configuration.tls {
+                try channel.pipeline.syncOperations.addHandler(tls.makeHandler())
+            }
             var decoderLimits = NIOHTTPDecoderLimitConfiguration()
             decoderLimits.maxHeaderFieldSize = self.limits.headerBytes
             decoderLimits.maxHeaderListSize = self.limits.headerBytes

@@ -28,6 +28,22 @@ struct Request: Sendable {
         return values.count > 1 ? values.joined(separator: ", ") : values.first
     }
 
+    /// Anybody can point a name of their own at this server's address, and a browser then lets their page use the
+    /// server (DNS rebinding). That cannot be done with an IP address.
+    /// - Throws: `Problem` (403).
+    func checkHost(_ names: Set<String>) throws {
+        guard let host = self.headers.first(name: "Host"), host.utf8.first != UInt8(ascii: "[") else { return }
+        let bytes = host.utf8.prefix { $0 != UInt8(ascii: ":") }
+        if bytes.allSatisfy({ $0 == UInt8(ascii: ".") || $0 &- UInt8(ascii: "0") < 10 }) { return }
+        let name = String(decoding: bytes, as: UTF8.self).lowercased()
+        guard names.contains(name) else {
+            let detail =
+                "Expected a name of this server as the host, but got \(Problem.quoted(name)); if that is one, start "
+                + "the server with --allow-host and that name"
+            throw Problem(status: 403, title: "FORBIDDEN", detail: detail)
+        }
+    }
+
     /// A browser sends along where the page comes from that wants something changed (RFC 6454). Pages of others may
     /// not: else any page could give commands to a server that only its reader can reach.
     /// - Throws: `Problem` (403).

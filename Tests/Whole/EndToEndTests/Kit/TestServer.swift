@@ -92,7 +92,7 @@ final class TestServer: Sendable {
 
     /// The port of "... listening on http://127.0.0.1:PORT (data in ...)".
     static func port(in line: String) -> UInt16? {
-        guard let range = line.range(of: " is listening on http://127.0.0.1:") else { return nil }
+        guard let range = line.range(of: "://127.0.0.1:") else { return nil }
         return UInt16(line[range.upperBound...].prefix { $0.isNumber })
     }
 
