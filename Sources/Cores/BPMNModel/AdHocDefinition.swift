@@ -24,3 +24,12 @@ package struct AdHocDefinition: Hashable, Sendable {
         self.isSequential = isSequential
     }
 }
+
+/// What a model says about an element of an ad-hoc sub-process, for whoever chooses among them.
+package struct ElementNotes: Hashable, Sendable {
+    package var documentation: String?
+    /// `zeebe:properties` in model order; names are unique.
+    package var properties: [TaskHeader] = []
+
+    package init() {}
+}

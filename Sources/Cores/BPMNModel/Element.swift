@@ -30,6 +30,8 @@ package struct JobSetting: Hashable, Sendable {
         case names
         /// A date and time, as ISO 8601 writes it.
         case date
+        /// The keys of these resources as a JSON array, whatever the value is.
+        case links([LinkedResource])
     }
 
     package var key: String
@@ -118,7 +120,7 @@ package struct ScriptDefinition: Hashable, Sendable {
     }
 }
 
-/// Which version of a process a call activity starts.
+/// Which version of a called process or a linked resource is meant.
 package enum BindingType: String, Hashable, Sendable {
     case latest
     case deployment
@@ -244,6 +246,12 @@ package struct Element: Hashable, Sendable {
         set { change { $0.adHoc = newValue } }
     }
 
+    /// Present on the elements directly inside an ad-hoc sub-process.
+    package var notes: ElementNotes? {
+        get { rare?.fields.notes }
+        set { change { $0.notes = newValue } }
+    }
+
     /// Present on receive tasks and event-based gateways that begin process instances.
     package var instantiation: Instantiation? {
         get { rare?.fields.instantiation }
@@ -288,6 +296,7 @@ private final class RareParts: Hashable, Sendable {
         var calledElement: CalledElementDefinition?
         var loop: LoopDefinition?
         var adHoc: AdHocDefinition?
+        var notes: ElementNotes?
         var instantiation: Instantiation?
         var furtherEvents: [EventDefinition] = []
         var startQuantity: Int32 = 1

@@ -154,6 +154,9 @@ extension EventDefinition {
 }
 
 extension Element {
+    /// Whether all of its events have to happen before it does (`parallelMultiple`).
+    package var waitsForAll: Bool { if case .multiple(let multiple)? = event { multiple.isParallel } else { false } }
+
     /// What the element waits for or throws, each by itself: that of an event, or the message of a receive task.
     package var eventParts: [EventDefinition] { message.map { [.message($0)] } ?? event?.parts ?? [] }
 }

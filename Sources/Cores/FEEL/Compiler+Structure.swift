@@ -2,7 +2,9 @@
 extension Compiler {
     mutating func structure(_ node: Node) -> Operation {
         switch node {
-        case .call(let name, let builtin, let arguments): return self.call(name, builtin, arguments)
+        case .call(let name, let builtin, let arguments):
+            if name == "fromAi" { self.toolCalls.append(arguments) }
+            return self.call(name, builtin, arguments)
         case .postfix(let base, let steps): return self.postfix(base, steps)
         case .list(let elements): return self.list(elements)
         case .context(let entries): return self.context(entries)

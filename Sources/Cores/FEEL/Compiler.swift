@@ -5,6 +5,8 @@ struct Compiler {
     private var frames: [NameFrame]
     /// True once something asks for random values.
     var usesRandomness = false
+    /// The arguments of each call of `fromAi`.
+    var toolCalls: [CallArguments] = []
 
     /// - Parameter bound: names whose values are in the first slots when the evaluation starts.
     init(bound: [String] = []) {

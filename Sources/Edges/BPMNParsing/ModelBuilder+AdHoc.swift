@@ -41,6 +41,22 @@ extension ModelBuilder {
         context.element.adHoc = definition
     }
 
+    /// The documentation and the properties of an element inside.
+    func notes(of node: Int) -> ElementNotes {
+        var notes = ElementNotes()
+        notes.documentation = self.tree.children(of: node, .bpmn, "documentation").first
+            .map { self.trimmedText(of: $0).text }
+        let properties = self.tree.children(of: node, .bpmn, "extensionElements")
+            .flatMap { self.tree.children(of: $0, .zeebe, "properties") }
+            .flatMap { self.tree.children(of: $0, .zeebe, "property") }
+        var names: Set<String> = []
+        for property in properties {
+            guard let name = self.tree.attribute("name", of: property), names.insert(name).inserted else { continue }
+            notes.properties.append(TaskHeader(key: name, value: self.tree.attribute("value", of: property) ?? ""))
+        }
+        return notes
+    }
+
     /// At least one activity, and neither a beginning nor an end.
     mutating func checkAdHoc(_ scope: Int) {
         if self.draft.incompleteElements.contains(scope) { return }

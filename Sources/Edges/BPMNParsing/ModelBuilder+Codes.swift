@@ -108,9 +108,9 @@ extension ModelBuilder {
     mutating func checkCodesDiffer(among events: [Int], on place: String, of kinds: String) {
         var errors: Set<ErrorDefinition> = []
         var escalations: Set<EscalationDefinition> = []
-        for event in events {
+        for (event, part) in self.parts(of: events) {
             let (rule, kind, code): (ValidationRule, CodedKind, ModelExpression?)
-            switch self.draft.elements[event].event {
+            switch part {
             case .error(let error):
                 if errors.insert(error).inserted { continue }
                 (rule, kind, code) = (.errorDuplicate, .error, error.code)
@@ -137,8 +137,8 @@ extension ModelBuilder {
             if case .escalation = $0.event { true } else { false }
         }
         if throwsByLoop ?? false { return }
-        for event in events {
-            guard case .escalation = self.draft.elements[event].event else { continue }
+        for (event, part) in self.parts(of: events) {
+            guard case .escalation = part else { continue }
             self.report(
                 .boundaryEventAttachment,
                 at: self.draft.elementNodes[event],

@@ -71,9 +71,7 @@ extension ModelBuilder {
     /// Of two start events with one condition, each would start an instance.
     mutating func checkConditionsDiffer(among starts: [Int]) {
         var conditions: Set<ModelExpression> = []
-        for (start, event) in starts.flatMap({ start in
-            (self.draft.elements[start].event?.parts ?? []).map { (start, $0) }
-        }) {
+        for (start, event) in self.parts(of: starts) {
             guard case .conditional(let definition) = event, !conditions.insert(definition.condition).inserted else {
                 continue
             }

@@ -58,6 +58,8 @@ extension ModelBuilder {
 
     /// What an event can wait for together with others.
     private static let multipleParts = ["conditional", "message", "signal", "timer"]
+    /// These cannot be kept until other events have happened.
+    private static let immediateParts = ["error", "escalation"]
 
     mutating func readEvent(_ context: inout ElementContext) {
         switch context.place {
@@ -149,18 +151,18 @@ extension ModelBuilder {
         let kind = context.element.kind
         guard kind.isCatching else { return self.readThrown(definitions, &context) }
         let isParallel = self.flag("parallelMultiple", of: context.node, default: false)
-        guard !isParallel || kind == .intermediateCatchEvent else {
-            context.isIncomplete = true
-            return self.reportUnsupported("a parallel multiple \(kind.words)", at: context.node)
-        }
+        // Before there is an instance, only a correlation key can tell which events belong together.
+        let allowed =
+            isParallel && context.place == .startEvent
+            ? ["message"] : Self.multipleParts + (isParallel ? [] : Self.immediateParts)
         var parts: [EventDefinition] = []
         for node in definitions {
             let name = self.tree[node].name
-            guard Self.multipleParts.contains(String(name.dropLast(Self.suffix.count))) else {
+            guard allowed.contains(String(name.dropLast(Self.suffix.count))) else {
                 self.report(
                     .eventDefinitionNotAllowed,
                     at: node,
-                    "Expected only \(Self.multipleParts.joined(separator: ", ")) in an event with several definitions, "
+                    "Expected only \(allowed.joined(separator: ", ")) among the definitions of this event, "
                         + "but got \(quoted(name)).",
                     advice: "Catch it with an event of its own."
                 )
@@ -170,9 +172,33 @@ extension ModelBuilder {
             self.readDefinition(node, &context)
             if let event = context.element.event { parts.append(event) }
         }
+        self.checkRepeated(parts, of: context, isParallel: isParallel)
         let isComplete = parts.count == definitions.count
         context.element.event =
             isComplete ? .multiple(MultipleDefinition(parts: parts, isParallel: isParallel)) : nil
+    }
+
+    /// Refuses the parts that the engine could not tell apart when they happen.
+    private mutating func checkRepeated(_ parts: [EventDefinition], of context: ElementContext, isParallel: Bool) {
+        let repeats = !context.element.isInterrupting
+        let conditions = parts.count { if case .conditional = $0 { true } else { false } }
+        if conditions > 1, isParallel || repeats {
+            self.report(
+                .eventDefinitionNotAllowed,
+                at: context.node,
+                "Expected at most one condition in a parallel or non-interrupting event, but got \(conditions).",
+                advice: "Combine the conditions with '\(isParallel ? "and" : "or")'."
+            )
+        }
+        let timers = parts.count { if case .timer = $0 { true } else { false } }
+        if timers > 1, isParallel, repeats {
+            self.report(
+                .eventDefinitionNotAllowed,
+                at: context.node,
+                "Expected at most one timer in a parallel event that does not interrupt, but got \(timers).",
+                advice: "Keep the later one."
+            )
+        }
     }
 
     private mutating func readDefinition(_ node: Int, _ context: inout ElementContext) {

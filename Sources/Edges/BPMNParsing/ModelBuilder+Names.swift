@@ -58,7 +58,7 @@ extension ModelBuilder {
             for child in self.tree[holder].children where self.tree[child].namespace == .zeebe {
                 guard let name = ModelExtension(rawValue: self.tree[child].name) else { continue }
                 if let words = name.refusal {
-                    if !name.isList || !self.tree[child].children.isEmpty { self.reportUnsupported(words, at: child) }
+                    self.reportUnsupported(words, at: child)
                 } else if extensions[name] != nil {
                     self.report(
                         .duplicateExtension,

@@ -104,6 +104,8 @@ extension ModelBuilder {
         }
         self.readMappings(of: &context)
         row.read(&self, &context)
+        self.readLinkedResources(of: &context)
+        if self.draft.elements[scope].kind == .adHocSubProcess { context.element.notes = self.notes(of: node) }
         self.readListeners(of: &context)
         context.element.jobPriority = self.readJobPriority(context)
         let index = self.append(context.element, node: node)

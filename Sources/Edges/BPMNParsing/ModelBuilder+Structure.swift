@@ -81,6 +81,10 @@ extension ModelBuilder {
             return element.kind == .receiveTask ? [index] : element.outgoing.map { self.draft.flows[$0].target }
         }
         self.checkListeners(amongStarts: further)
+        for start in complete where self.draft.elements[start].waitsForAll {
+            if self.draft.elements[start].listeners.isEmpty { continue }
+            self.reportUnsupported("a listener on parallel multiple start event", at: self.draft.elementNodes[start])
+        }
         self.checkNamesDiffer(among: complete + further, in: "start events of a process")
         self.checkConditionsDiffer(among: complete)
     }
@@ -106,12 +110,15 @@ extension ModelBuilder {
         )
     }
 
+    /// Every definition of these events, with the element that has it.
+    func parts(of events: [Int]) -> [(Int, EventDefinition)] {
+        events.flatMap { index in self.draft.elements[index].eventParts.map { (index, $0) } }
+    }
+
     /// Two waiting elements with the same message or signal could not be told apart.
     mutating func checkNamesDiffer(among indices: [Int], in words: String) {
         var names: [ValidationRule: Set<ModelExpression>] = [:]
-        for (index, event) in indices.flatMap({ index in
-            self.draft.elements[index].eventParts.map { (index, $0) }
-        }) {
+        for (index, event) in self.parts(of: indices) {
             let (rule, kind, name): (ValidationRule, String, ModelExpression)
             switch event {
             case .message(let message): (rule, kind, name) = (.messageDuplicate, "message", message.name)
@@ -148,7 +155,7 @@ extension ModelBuilder {
                 self.reportGatewayTarget(flow, "an intermediate catch event or a receive task", element.kind.phrase)
             } else if element.incoming.count > 1 {
                 self.reportGatewayTarget(flow, "a catch event with no other incoming flow", "\(element.incoming.count)")
-            } else if case .multiple(let multiple)? = element.event, multiple.isParallel {
+            } else if element.waitsForAll, gateway.instantiation != nil {
                 self.reportGatewayTarget(flow, "an event that happens at once", "a parallel multiple one")
             } else if let hindrance = self.hindrance(toHappeningAt: target) {
                 self.reportGatewayTarget(flow, "an event that is all there is to wait for", hindrance)

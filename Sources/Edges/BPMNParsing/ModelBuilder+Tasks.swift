@@ -163,25 +163,59 @@ extension ModelBuilder {
         called.propagateAllParentVariables = self.flag("propagateAllParentVariables", of: node, default: true)
         called.versionTag = self.expression("versionTag", of: node)
         called.businessID = self.expression("businessId", of: node)
+        called.bindingType = self.readBinding(of: node, hasTag: called.versionTag != nil, .calledElement)
+        context.element.calledElement = called
+    }
+
+    /// `zeebe:linkedResources`. Only workers are told of them, so they mean nothing on an element without a job.
+    mutating func readLinkedResources(of context: inout ElementContext) {
+        guard let list = context.extensions[.linkedResources] else { return }
+        var links: [LinkedResource] = []
+        for node in self.tree.children(of: list, .zeebe, "linkedResource") {
+            for name in ["resourceId", "resourceType"] where (self.tree.attribute(name, of: node) ?? "").isEmpty {
+                self.report(
+                    .linkedResource,
+                    at: node,
+                    "Expected '\(name)' on a linked resource, but got none.",
+                    advice: "Fill it in, or remove the link."
+                )
+            }
+            let tag = self.tree.attribute("versionTag", of: node)
+            links.append(
+                LinkedResource(
+                    resourceID: self.tree.attribute("resourceId", of: node) ?? "",
+                    resourceType: self.tree.attribute("resourceType", of: node) ?? "",
+                    linkName: self.tree.attribute("linkName", of: node) ?? "",
+                    bindingType: self.readBinding(of: node, hasTag: !(tag ?? "").isEmpty, .linkedResource),
+                    versionTag: tag
+                )
+            )
+        }
+        if links.isEmpty { return }
+        let setting = JobSetting(key: "linkedResources", value: .literal(""), form: .links(links))
+        context.element.job?.headers.removeAll { $0.key == setting.key }
+        context.element.job?.settings.append(setting)
+    }
+
+    private mutating func readBinding(of node: Int, hasTag: Bool, _ rule: ValidationRule) -> BindingType {
         let binding = self.tree.attribute("bindingType", of: node) ?? BindingType.latest.rawValue
-        if let type = BindingType(rawValue: binding) {
-            called.bindingType = type
-        } else {
+        guard let type = BindingType(rawValue: binding) else {
             self.report(
-                .calledElement,
+                rule,
                 at: node,
                 "Expected the binding 'latest', 'deployment' or 'versionTag', but got \(quoted(binding)).",
                 advice: "Choose one of the three."
             )
+            return .latest
         }
-        if called.bindingType == .versionTag, called.versionTag == nil {
+        if type == .versionTag, !hasTag {
             self.report(
-                .calledElement,
+                rule,
                 at: node,
                 "Expected a version tag for the binding 'versionTag', but got none.",
                 advice: "Set 'versionTag' or choose another binding."
             )
         }
-        context.element.calledElement = called
+        return type
     }
 }

@@ -27,12 +27,8 @@ package enum ModelExtension: String, CaseIterable, Sendable {
     package var refusal: String? {
         switch self {
         case .calledDecision: "a called decision of"
-        case .linkedResources: "linked resources of"
         case .userTaskForm: "an embedded form of"
         default: nil
         }
     }
-
-    /// Whether it says nothing while it is empty.
-    var isList: Bool { self == .linkedResources }
 }

@@ -79,6 +79,7 @@ package enum ValidationRule: String, Hashable, Sendable, CaseIterable {
     case jobPriority = "job-priority"
     case scriptExpression = "script-expression"
     case resultVariable = "result-variable"
+    case linkedResource = "linked-resource"
     case calledElement = "called-element"
     case quantity
     case adHocElements = "ad-hoc-elements"

@@ -149,6 +149,10 @@ struct XMLTreeBuilder {
     /// Whether text at the current place is of any use; spares its copy where it is not.
     var wantsText: Bool {
         guard self.failure == nil, self.skippedDepth == 0, let node = self.openNodes.last else { return false }
+        if self.tree.nodes[node].name == "documentation", let scope = self.openNodes.dropLast(2).last {
+            // It tells workers what the elements are for.
+            return self.tree.nodes[scope].name == "adHocSubProcess"
+        }
         return Self.textElements.contains(self.tree.nodes[node].name)
     }
 

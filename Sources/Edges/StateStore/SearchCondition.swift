@@ -1,4 +1,5 @@
 import ProcessEngine
+import Records
 
 /// Turns a filter into SQL. Nothing of a filter but numbers of its structure gets into the text: values are bound.
 struct SearchCondition {
@@ -126,6 +127,10 @@ struct SearchCondition {
         var result = SQLText()
         result.append("EXISTS(SELECT 1 FROM \(table.source(aliases, joining: joins))")
         result.append(" WHERE \(table.instanceKey(aliases)) = \(outer.instanceKey(outerAliases)) AND ")
+        // Timers and subscriptions belong to one element instance, and are indexed by it.
+        if outer.view == .elementInstance, case .elementInstance(let column) = view.table.owner {
+            result.append("\(aliases.own).\(column) = \(outerAliases.own).elementInstanceKey AND ")
+        }
         if let base = table.condition { result.append("\(base(aliases)) AND ") }
         result.append(condition)
         result.append(")")

@@ -16,7 +16,7 @@ struct ViewTable: Sendable {
 
     private init(_ view: View) {
         self.view = view
-        self.table = view.table.name
+        self.table = view == .messageSubscription ? Self.messageSubscriptions : view.table.name
         self.keyColumn = view.fields[0].name
         self.namesInstances = view.fields.contains { $0.name == "processInstanceKey" }
         self.condition = Self.conditions[view.name]
@@ -103,8 +103,28 @@ struct ViewTable: Sendable {
 extension ViewTable {
     /// Rows of a table that no view shows are left out.
     private static let conditions: [String: @Sendable (TableAliases) -> String] = [
-        "elementInstance": { "\($0.own).type <> 'process'" }
+        "elementInstance": { "\($0.own).type <> 'process'" },
+        "file": { "\($0.own).deletedAt IS NULL" },
+        "fileContent": { "\($0.own).deletedAt IS NULL" },
     ]
+
+    /// What waits for a message in an instance, and the start events that do. The casts give both halves the same
+    /// column types, without which SQLite would not use their indexes.
+    private static let messageSubscriptions = """
+        (SELECT messageSubscriptionKey, messageName, correlationKey, processInstanceKey, elementInstanceKey, \
+        elementId, processDefinitionId, tenantId, CAST(NULL AS INTEGER) AS startedKey FROM message_subscription \
+        UNION ALL SELECT startSubscriptionKey, messageName, CAST(NULL AS TEXT), CAST(NULL AS INTEGER), \
+        CAST(NULL AS INTEGER), elementId, processDefinitionId, tenantId, processDefinitionKey FROM start_subscription)
+        """
+
+    /// SQL of a column of the definition that a message subscription belongs to.
+    private static func subscriber(_ column: String, _ aliases: TableAliases) -> String {
+        """
+        (SELECT model.\(column) FROM process_definition model WHERE model.processDefinitionKey = \
+        coalesce(\(aliases.own).startedKey, (SELECT waiting.processDefinitionKey FROM process_instance waiting \
+        WHERE waiting.processInstanceKey = \(aliases.own).processInstanceKey)))
+        """
+    }
 
     private static let computed: [String: ViewColumn] = [
         "processDefinition.isLatestVersion": .computed { aliases in
@@ -140,12 +160,23 @@ extension ViewTable {
                 """
             }
         ),
-        // It is opened when its element is activated.
+        // It is opened when its element is activated, or its process deployed.
         "messageSubscription.lastUpdatedDate": .computed { aliases in
             """
-            (SELECT waiting.startDate FROM element_instance waiting \
-            WHERE waiting.elementInstanceKey = \(aliases.own).elementInstanceKey)
+            coalesce((SELECT waiting.startDate FROM element_instance waiting \
+            WHERE waiting.elementInstanceKey = \(aliases.own).elementInstanceKey), \(subscriber("deployedAt", aliases)))
             """
+        },
+        "messageSubscription.processDefinitionKey": .computed { subscriber("processDefinitionKey", $0) },
+        "messageSubscription.processDefinitionName": .computed { subscriber("name", $0) },
+        "messageSubscription.processDefinitionVersion": .computed { subscriber("version", $0) },
+        "messageSubscription.messageSubscriptionType": .words([
+            ViewWord("PROCESS_EVENT", 0), ViewWord("START_EVENT", 1),
+        ]) {
+            "(\($0.own).startedKey IS NOT NULL)"
+        },
+        "fileContent.content": .computed {
+            "(SELECT hex(content) FROM resource WHERE resource.resourceKey = \($0.own).resourceKey)"
         },
         // While a job backs off the column holds the end of the back-off, which is no deadline of a worker.
         "job.deadline": .computed { "CASE WHEN \($0.own).state <> 2 THEN \($0.own).deadline END" },

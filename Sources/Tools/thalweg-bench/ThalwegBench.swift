@@ -13,7 +13,7 @@ struct ThalwegBench: ParsableCommand {
             """,
         subcommands: [
             RunCommand.self, WaitingCommand.self, ReadsCommand.self, SoakCommand.self, RetentionCommand.self,
-            RaftCommand.self, EngineCommand.self, ClusterCommand.self,
+            MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self,
         ],
         defaultSubcommand: RunCommand.self
     )

@@ -38,6 +38,7 @@ import Testing
             for text in [original, original.replacing("isExecutable=\"false\"", with: "isExecutable=\"true\"")] {
                 for finding in findings(for: Array(text.utf8)) {
                     #expect(finding.line >= 1 && finding.column >= 1)
+                    #expect(![.xmlNotWellFormed, .notBPMN].contains(finding.rule), "\(file.lastPathComponent)")
                     #expect(finding.message.hasPrefix("Expected "))
                 }
             }

@@ -97,6 +97,20 @@ import Testing
         }
     }
 
+    @Test func `every rule of execution names tests that exist`() throws {
+        let root = TestModels.packageRoot
+        let rules = try String(contentsOf: root.appending(path: "docs/reference/rules.md"), encoding: .utf8)
+        let rows = rules.split(separator: "\n").filter { $0.hasPrefix("| ") && !$0.hasPrefix("| rule |") }
+
+        #expect(rows.count > 80)
+        for row in rows {
+            let cells = row.split(separator: "|").map { $0.trimmingCharacters(in: [" ", "*"]) }
+            let file = root.appending(path: "Tests/Modules/ProcessEngineTests/\(cells[1]).swift")
+            let isThere = try String(contentsOf: file, encoding: .utf8).contains("func `\(cells[2])`")
+            #expect(isThere, "\(row)")
+        }
+    }
+
     @Test func `every element and every event stands in an example`() {
         let examples = Self.page.components(separatedBy: "```xml\n").dropFirst()
             .map { $0.components(separatedBy: "```")[0] }.joined()

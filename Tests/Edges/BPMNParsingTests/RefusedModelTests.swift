@@ -41,13 +41,6 @@ import Testing
         ("<bpmn:callChoreography id=\"x\"/>", "choreography"),
         ("<bpmn:fancyTask id=\"x\"/>", "unknown element"),
         (
-            Models.event(
-                "boundaryEvent",
-                "id=\"x\" attachedToRef=\"t\" parallelMultiple=\"true\"",
-                "signalEventDefinition/><bpmn:timerEventDefinition"
-            ) + Models.service, "parallel multiple boundary event"
-        ),
-        (
             Models.extended("businessRuleTask", "id=\"x\"", "<zeebe:calledDecision decisionId=\"d\"/>"),
             "called decision"
         ),
@@ -64,6 +57,38 @@ import Testing
     ].map { Fault(.unsupportedElement, $0.1, at: "x", $0.0, definitions: message) }
 
     static let flows: [Fault] = [
+        Fault(
+            .linkedResource,
+            "without a type",
+            at: "x",
+            Models.extended(
+                "serviceTask",
+                "id=\"x\"",
+                #"<zeebe:taskDefinition type="a"/><zeebe:linkedResources><zeebe:linkedResource resourceId="r"/></zeebe:linkedResources>"#
+            )
+        ),
+        Fault(
+            .eventDefinitionNotAllowed,
+            "a signal in a parallel start event",
+            at: "x",
+            Models.event(
+                "startEvent",
+                "id=\"x\" parallelMultiple=\"true\"",
+                "messageEventDefinition messageRef=\"m\"/><bpmn:signalEventDefinition"
+            ),
+            definitions: message
+        ),
+        Fault(
+            .eventDefinitionNotAllowed,
+            "two conditions in a parallel event",
+            at: "x",
+            """
+            <bpmn:intermediateCatchEvent id="x" parallelMultiple="true">\
+            <bpmn:conditionalEventDefinition><bpmn:condition>=a</bpmn:condition></bpmn:conditionalEventDefinition>\
+            <bpmn:conditionalEventDefinition><bpmn:condition>=b</bpmn:condition></bpmn:conditionalEventDefinition>\
+            </bpmn:intermediateCatchEvent>
+            """
+        ),
         Fault(.missingID, "flow node", at: "p", "<bpmn:task/>"),
         Fault(
             .missingID,

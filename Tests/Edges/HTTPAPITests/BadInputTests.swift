@@ -68,8 +68,8 @@ private let inputs: [BadInput] = [
     BadInput(
         "POST",
         create,
-        #"{"processDefinitionId":"a","runtimeInstructions":[{"type":"TERMINATE_PROCESS_INSTANCE","afterElementId":"x"}]}"#,
-        "'runtimeInstructions' is not supported"
+        #"{"processDefinitionId":"a","runtimeInstructions":[{"type":"PAUSE","afterElementId":"x"}]}"#,
+        "as runtime instruction"
     ),
     BadInput(
         "POST",
@@ -116,7 +116,7 @@ private let inputs: [BadInput] = [
         #"{"targetProcessDefinitionKey":"1","mappingInstructions":[{"sourceElementId":"a"}]}"#,
         "'mappingInstructions[0].targetElementId'"
     ),
-    BadInput("POST", "/v2/resources/5/deletion", #"{"deleteHistory":true}"#, "'deleteHistory' is not supported"),
+    BadInput("POST", "/v2/process-instances/5/business-id-assignment", "{}", "'businessId'"),
     // Jobs
     BadInput("POST", activate, #"{"timeout":1,"maxJobsToActivate":1}"#, "a string for 'type', but got none"),
     BadInput("POST", activate, #"{"type":null,"timeout":1,"maxJobsToActivate":1}"#, "but got null"),

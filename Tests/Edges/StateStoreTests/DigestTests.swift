@@ -341,11 +341,20 @@ import Testing
     }
 }
 
-/// One or more rows in each replicated table.
-func fillEverything(_ state: SQLiteState) throws {
+/// What is deployed, and what only a few instances of it have.
+private func fillForModels(_ state: SQLiteState) throws {
     try state.insert(Sample.definition(1))
     try state.insert(ResourceRecord(key: Sample.key(3), name: "order.bpmn", content: [0, 1, 255]))
     try state.insert(Sample.startSubscription(4))
+    try state.insert(FileVersionRecord(key: Sample.key(3), resourceID: "robot", version: 1))
+    try state.insert(EventPartRecord(key: Sample.key(130), elementInstanceKey: Sample.key(101), elementID: "both"))
+    try state.insert(RuntimeInstructionRecord(processInstanceKey: Sample.key(100), elementIDs: ["pay"]))
+    try state.insert(SuspensionRecord(processInstanceKey: Sample.key(100), requestedKey: Sample.key(100)))
+}
+
+/// One or more rows in each replicated table.
+func fillEverything(_ state: SQLiteState) throws {
+    try fillForModels(state)
     try state.insert(Sample.instance(100))
     try state.insert(Sample.element(101, instance: 100, scope: 100))
     try state.insert(Sample.element(102, instance: 100))

@@ -50,9 +50,10 @@ import Testing
             #expect(try engine.active(instance) == ["tools"])
             let tools = try engine.element("tools", in: instance).key
             let choice = try engine.variable("adHocSubProcessElements", in: tools, of: instance)
-            #expect(
-                choice == #"[{"elementId":"search","elementName":"Search"},{"elementId":"ask","elementName":null}]"#
-            )
+            let rest = #""documentation":null,"properties":{},"parameters":[]"#
+            let expected =
+                #"[{"elementId":"search","elementName":"Search",\#(rest)},{"elementId":"ask","elementName":null,\#(rest)}]"#
+            #expect(choice == expected)
 
             let variables = engine.document(["answer": "\"from outside\""])
             try engine.send(Self.activation(tools, ["search", "search"], variables))
@@ -246,6 +247,35 @@ import Testing
 
             #expect(try engine.instanceState(instance) == .terminated)
             #expect(try engine.states(of: "y", in: instance) == [.terminated])
+        }
+    }
+
+    @Test func `a worker without retries is an incident of its own kind, and gets the same job again`() throws {
+        try scenario("ad-hoc") { engine in
+            let instance = try engine.start("agent")
+            let job = try engine.job("agent").key
+            try engine.fail(job, retries: 0)
+            let incident = try engine.incident(instance)
+            #expect(incident.type == .adHocNoRetries)
+
+            try engine.send(.updateJob(job, .init(retries: 1), lease: nil))
+            try engine.resolve(incident.key)
+
+            #expect(try engine.job("agent").key == job)
+        }
+    }
+
+    @Test func `the list of elements has their documentation, properties and parameters`() throws {
+        try scenario("rules") { engine in
+            let instance = try engine.start("agent")
+
+            let tools = try engine.element("tools", in: instance).key
+            let expected = """
+                [{"elementId":"fetch","elementName":null,"documentation":"Fetches a page.","properties":{"cost":"low"},\
+                "parameters":[{"name":"toolCall.url","description":"Where"},\
+                {"name":"toolCall.n","type":"number","schema":{"enum":[-1,2]}}]}]
+                """
+            #expect(try engine.variable("adHocSubProcessElements", in: tools, of: instance) == expected)
         }
     }
 }

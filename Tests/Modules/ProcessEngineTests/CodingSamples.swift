@@ -246,6 +246,7 @@ enum CodingSamples {
     )
 
     static let answers: [Answer] = [
+        .deployed(.init(key: key, tenantID: "t", processes: [], files: [file])),
         .done, .content(Answer.Evaluation(value: [0x31], warnings: [text])),
         .deployed(
             .init(
@@ -393,7 +394,7 @@ enum CodingSamples {
         deployment: answers[1].deployment
     )
 
-    static let events: [(name: String, event: Event)] = (kinds + batches + deliveries).map {
+    static let events: [(name: String, event: Event)] = (instructions + kinds + batches + deliveries).map {
         ($0.name, Event($0.event))
     }
 
@@ -569,6 +570,18 @@ enum CodingSamples {
         ),
     ]
 
+    private static let file = FileVersionRecord(key: key, resourceID: text, name: "a", version: 2, versionTag: "v")
+    private static let suspension = SuspensionRecord(processInstanceKey: key, requestedKey: other, signalsLeft: 3)
+
+    private static let instructions: [(name: String, event: any EventKind)] = [
+        ("eventPartKept", EventPartKept(EventPartRecord(key: key, elementID: text, variables: variables))),
+        ("eventPartRemoved", EventPartRemoved(key)), ("fileVersionAdded", FileVersionAdded(file)),
+        ("instructionsGiven", InstructionsGiven(RuntimeInstructionRecord(definitionKey: key, elementIDs: [text]))),
+        ("instructionsRemoved", InstructionsRemoved(key)), ("suspensionNoted", SuspensionNoted(suspension)),
+        ("suspensionChanged", SuspensionChanged(suspension)), ("suspensionRemoved", SuspensionRemoved(key)),
+        ("signalKept", SignalKept(signal)), ("businessIDAssigned", BusinessIDAssigned(key: key, businessID: text)),
+    ]
+
     private static let batchItem = BatchItem(key, processInstanceKey: other, rootInstanceKey: key)
 
     private static let batches: [(name: String, event: any EventKind)] = [
@@ -612,6 +625,7 @@ enum CodingSamples {
     ]
 
     static let commands: [Command] = [
+        .assignBusinessID(text, to: key), .suspendInstance(key, includesCalled: true, keepsSignals: true),
         Command(Command.ResolveIncident(key: other), by: Requester(subject: "ada", tenantID: "t")),
         .deploy(resources: [DeploymentResource(name: "a", content: [1])], tenantID: "t"),
         .createInstance(
@@ -697,6 +711,7 @@ enum CodingSamples {
     }
 
     static let internalCommands: [InternalCommand] = [
+        .receive(.files([file], resources: [resource]), sourceGroup: 0, sequence: 1),
         .receive(.deletion(key, at: 7), sourceGroup: 1, sequence: 2),
         .receive(.subscription(subscription, isNew: true), sourceGroup: 2, sequence: 1),
         .receive(.subscriptionEnded(key), sourceGroup: 2, sequence: 2),

@@ -62,4 +62,27 @@ import Testing
             #expect(try StateDump.count("complex_gateway", engine.state) == 0)
         }
     }
+
+    @Test func `a gateway that waits for the rest is migrated with the flows it has used`() throws {
+        try scenario("complex-gateway") { engine in
+            let instance = try engine.start("two-of-three", ["needed": "1"])
+            try engine.work("a")
+            let more = #"<bpmn:task id="x1"/><bpmn:sequenceFlow id="x2" sourceRef="x1" targetRef="rescue"/>"#
+            let start = #"<bpmn:startEvent id="start"/>"#
+            try engine.deploy("complex-gateway", replacing: start, by: more + start)
+            let target = try #require(
+                try engine.state.latestDefinition(processID: "two-of-three", tenantID: defaultTenantID)
+            )
+            let mappings = ["a.enough", "enough", "b", "c", "after"].map { MappingInstruction($0, to: $0) }
+            let refusal = try engine.refusal(
+                of: .migrateInstance(instance, to: target.key, Array(mappings.dropFirst()))
+            )
+            #expect(refusal.reason.contains("'a.enough'"))
+
+            try engine.send(.migrateInstance(instance, to: target.key, mappings))
+            for type in ["b", "c", "after"] { try engine.work(type) }
+
+            #expect(try engine.instanceState(instance) == .completed)
+        }
+    }
 }

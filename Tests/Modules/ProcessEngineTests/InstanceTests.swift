@@ -146,6 +146,42 @@ import Testing
             }
         }
     }
+
+    @Test func `a business id is assigned once, and only to a root instance`() throws {
+        try scenario("call") { engine in
+            let root = try engine.start("call")
+            let called = try #require(try engine.instances(of: "called-process").first).key
+
+            for _ in 1...2 { try engine.send(.assignBusinessID("a", to: root)) }
+
+            for key in [root, called] {
+                #expect(try engine.refusal(of: .assignBusinessID("b", to: key)).code == .invalidState)
+            }
+            try engine.work("called")
+            #expect(try engine.job("after").businessID == "a")
+        }
+    }
+
+    @Test func `the life cycle is inputs, start listeners, subscriptions, work, outputs, end listeners`() throws {
+        try scenario("rules") { engine in
+            let instance = try engine.start("ordered")
+            #expect(try engine.states(of: "step", in: instance) == [.activating])
+            #expect(try StateDump.subscriptions(engine.state).isEmpty)
+
+            try engine.work("before-k", ["chosen": "\"main\""])
+            #expect(try engine.states(of: "step", in: instance) == [.activated])
+            #expect(try StateDump.subscriptions(engine.state).map(\.correlationKey) == ["k"])
+
+            try engine.work("main", ["result": "7"])
+            #expect(try engine.states(of: "step", in: instance) == [.completing])
+            #expect(try engine.variables(of: instance) == ["mapped": "7"])
+            #expect(try StateDump.subscriptions(engine.state).count == 1)
+
+            try engine.work("after")
+            #expect(try engine.states(of: "step", in: instance) == [.completed])
+            #expect(try StateDump.subscriptions(engine.state).isEmpty)
+        }
+    }
 }
 
 extension EngineHarness {

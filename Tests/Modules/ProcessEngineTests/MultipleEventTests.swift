@@ -80,4 +80,15 @@ import Testing
             #expect(try engine.instances(of: "begun").count == 3)
         }
     }
+
+    @Test(arguments: ["A", "B", "C"])
+    func `one event catches several errors beside its timer`(code: String) throws {
+        try scenario("parallel-events") { engine in
+            let instance = try engine.start("either")
+
+            try engine.throwError(try engine.job("risky").key, code)
+
+            #expect(try engine.active(instance) == [code == "C" ? "risky" : "rescue"])
+        }
+    }
 }

@@ -123,7 +123,14 @@ extension RandomWorld {
         guard let instance = try anyInstance(&random) else { return }
         let isSuspended = instance.suspendedAt != nil
         note("\(instance.key) is \(isSuspended ? "resumed" : "suspended")")
-        try harness.send(isSuspended ? .resumeInstance(instance.key) : .suspendInstance(instance.key))
+        // Chosen by the key, so that each seed draws the same numbers as ever.
+        let options = instance.key.rawValue
+        let suspension = Command.suspendInstance(
+            instance.key,
+            includesCalled: options & 1 == 0,
+            keepsSignals: options & 2 == 0
+        )
+        try harness.send(isSuspended ? .resumeInstance(instance.key) : suspension)
     }
 
     /// To the newest version, whose elements have the same ids.

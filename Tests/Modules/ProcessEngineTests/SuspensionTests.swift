@@ -225,6 +225,61 @@ import Testing
             #expect(try engine.refusal(of: .suspendInstance(instance)).code == .notFound)
         }
     }
+
+    @Test(arguments: [
+        ["message", "signal", "timer"], ["signal", "timer", "message"], ["timer", "message", "signal"],
+    ])
+    func `what arrives during a suspension takes effect in the order in which it came`(order: [String]) throws {
+        try scenario("rules") { engine in
+            let instance = try engine.start("arrivals", ["key": "\"k\""])
+            try engine.send(.suspendInstance(instance, keepsSignals: true))
+            for event in order {
+                switch event {
+                case "message": try engine.publish("go", key: "k", ttl: 86_400_000)
+                case "signal": try engine.broadcast("alarm")
+                default: try engine.pass(minutes: 60)
+                }
+            }
+            #expect(try engine.active(instance) == ["gateway"])
+
+            try engine.resume(instance)
+
+            #expect(try engine.elements(instance).map(\.elementID) == ["s1", "gateway", order[0]])
+            #expect(try StateDump.count("signal", engine.state) == 0)
+        }
+    }
+
+    @Test func `signals are kept up to a limit, and dropped with a canceled instance`() throws {
+        var limits = EngineLimits()
+        limits.keptSignals = 2
+        try scenario("signals", limits: limits) { engine in
+            let (resumed, canceled) = (try engine.start("bounded"), try engine.start("bounded"))
+            for instance in [resumed, canceled] { try engine.send(.suspendInstance(instance, keepsSignals: true)) }
+            for _ in 1...3 { try engine.broadcast("note") }
+
+            try engine.resume(resumed)
+            try engine.send(.cancelInstance(canceled))
+
+            #expect(try engine.states(of: "note", in: resumed).count == 2)
+            #expect(try engine.states(of: "note", in: canceled).isEmpty)
+            for table in ["signal", "suspension"] { #expect(try StateDump.count(table, engine.state) == 0) }
+        }
+    }
+
+    @Test func `called instances follow on request, except one that was suspended on its own`() throws {
+        try scenario("rules") { engine in
+            let root = try engine.start("deep")
+            for _ in 1...2 { try engine.work("beside") }
+            try engine.suspend(try engine.instances(of: "deep")[1].key)
+
+            try engine.send(.suspendInstance(root, includesCalled: true))
+            #expect(try engine.activate("beside").isEmpty)
+            try engine.resume(root)
+
+            #expect(try engine.instances(of: "deep").map { $0.suspendedAt != nil } == [false, true, false])
+            #expect(try engine.activate("beside").count == 1)
+        }
+    }
 }
 
 extension EngineHarness {

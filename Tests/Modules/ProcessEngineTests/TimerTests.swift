@@ -173,4 +173,23 @@ import Testing
             #expect(try engine.incident(date).type == .extractValue)
         }
     }
+
+    @Test func `a cycle neither drifts nor fires twice over crashes`() throws {
+        try scenario("boundary-cycle") { engine in
+            let instance = try engine.start("boundary-cycle")
+            let begin = engine.now
+            for round in 1...2 {
+                let timer = try #require(try StateDump.timers(engine.state).first)
+                #expect(timer.dueAt == begin + Int64(round) * 3_600_000)
+                try engine.instances.saveToDisk()
+                try engine.sleep(minutes: 67)
+
+                #expect(try engine.instances.crash(EngineEnvironment(modelReader: TestModelReader())))
+                try engine.schedule(.triggerTimer(timer.key))
+                try engine.runDue()
+
+                #expect(try engine.states(of: "reminder", in: instance).count == round)
+            }
+        }
+    }
 }

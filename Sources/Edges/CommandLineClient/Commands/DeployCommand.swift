@@ -1,24 +1,24 @@
 import ArgumentParser
 import JSON
 
-/// `deploy`: sends models and forms as one deployment.
+/// `deploy`: sends models and the files they link to as one deployment.
 struct DeployCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "deploy",
-        abstract: "Deploy process models, decisions and forms.",
+        abstract: "Deploy process models and the files that their jobs link to.",
         discussion: """
             All files become one deployment: either every file is accepted or none is. A model that is unchanged since \
             its last deployment keeps its version.
 
             Examples:
               thalweg deploy order.bpmn
-              thalweg deploy order.bpmn discount.dmn approve.form
+              thalweg deploy order.bpmn invoice.rpa letter.txt
 
             With --json the server's answer is printed as one JSON document.
             """
     )
 
-    @Argument(help: ArgumentHelp("Files to deploy (.bpmn, .dmn, .form).", valueName: "file"))
+    @Argument(help: ArgumentHelp("Models (.bpmn) and linked resources.", valueName: "file"))
     var files: [String]
 
     @Option(help: ArgumentHelp("Deploy for this tenant.", valueName: "id"))

@@ -6,23 +6,31 @@ struct SuspendCommand: AsyncParsableCommand {
         commandName: "suspend",
         abstract: "Have process instances stand still until they are resumed.",
         discussion: """
-            Nothing in them is activated, and workers get none of their jobs. Timers and messages that wait for a \
-            receiver come when the instance is resumed; signals are lost to it. What an instance called goes on.
+            Nothing in them is activated, and workers get none of their jobs. Timers that became due and buffered \
+            messages take effect on resumption, in the order in which they came.
 
-            Example:
+            Examples:
               thalweg suspend 2251799813685252 2251799813685260
+              thalweg suspend 2251799813685252 --include-called --keep-signals
             """
     )
 
     @Argument(help: "Keys of the process instances.", transform: KeyArgument.argument)
     var keys: [KeyArgument]
 
+    @Flag(help: "Also suspend the instances they have called. These resume with their caller.")
+    var includeCalled = false
+
+    @Flag(help: "Deliver signals on resumption (up to 1,000 per instance) instead of dropping them.")
+    var keepSignals = false
+
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
+        let operation = "suspension?includeCalled=\(self.includeCalled)&keepSignals=\(self.keepSignals)"
         try await self.common.perform { session in
             try await session.forEach(self.keys) { key in
-                try await session.connection.send(.suspension(key.text, isEnding: false))
+                try await session.connection.send(.suspension(key.text, operation))
                 try session.confirm("processInstanceKey", key, "suspended", "process instance \(key) suspended")
             }
         }
@@ -48,7 +56,7 @@ struct ResumeCommand: AsyncParsableCommand {
     func run() async throws {
         try await self.common.perform { session in
             try await session.forEach(self.keys) { key in
-                try await session.connection.send(.suspension(key.text, isEnding: true))
+                try await session.connection.send(.suspension(key.text, "resumption"))
                 try session.confirm("processInstanceKey", key, "resumed", "process instance \(key) resumed")
             }
         }
@@ -56,10 +64,10 @@ struct ResumeCommand: AsyncParsableCommand {
 }
 
 extension APIRequest {
-    fileprivate static func suspension(_ key: String, isEnding: Bool) -> APIRequest {
+    fileprivate static func suspension(_ key: String, _ operation: String) -> APIRequest {
         APIRequest(
             method: .post,
-            path: "/process-instances/\(key)/\(isEnding ? "resumption" : "suspension")",
+            path: "/process-instances/\(key)/\(operation)",
             body: .json(JSONFields().value),
             subject: "process instance \(key)"
         )

@@ -43,8 +43,14 @@ struct Problem: Equatable, Sendable {
         self.status = response.status
         let document = (try? JSONParser.parse(response.body)) ?? .null
         self.title = TerminalText.sanitized(document.text("title"))
-        let detail = TerminalText.sanitized(document.text("detail"))
-        self.detail = detail.count > 2_000 ? detail.prefix(2_000) + "…" : detail
+        // A refused model or migration has a line for each fault.
+        let lines = TerminalText.sanitizedLines(document.text("detail")).split(separator: "\n")
+        let (lineLimit, lengthLimit) = (1_100, 2_000)
+        var shown = lines.prefix(lineLimit).map { line -> String in
+            line.count > lengthLimit ? "\(line.prefix(lengthLimit))…" : String(line)
+        }
+        if lines.count > lineLimit { shown.append("and \(lines.count - lineLimit) more lines") }
+        self.detail = shown.joined(separator: "\n")
     }
 
     /// One sentence about what was refused and why, and what to do next.

@@ -117,6 +117,25 @@ enum BatchRoutes {
         return try await call.perform(.deleteInstance(key))
     }
 
+    /// Begins to delete the root instances of a deleted definition, all of which have ended.
+    ///
+    /// - Returns: the key of the operation.
+    static func deleteInstances(ofDefinition definition: Key, _ call: Call) async throws -> Key {
+        let view = View.processInstance
+        let filter = SearchFilter.all([
+            .compare(field: view.position("processDefinitionKey"), .equal, values: [.key(definition)]),
+            .compare(field: view.position("parentProcessInstanceKey"), .exists, values: [.integer(0)]),
+        ])
+        let search = SearchRequest(view: view, filter: filter, limit: Self.pageLimit)
+        try await Self.checkCount(call, search)
+        let first = try await Self.items(call, search).items
+        guard case .made(let key, _) = try await call.submitFurther(.createBatchOperation(.init(.delete))) else {
+            throw Call.unexpectedAnswer(Command.CreateBatchOperation.name)
+        }
+        try await Self.fill(key, with: first, search, call)
+        return key
+    }
+
     // MARK: What they are done to
 
     /// The instances that the filter names, as far as it can be done to them: no others, whatever the filter leaves

@@ -71,6 +71,21 @@ enum DeploymentRoutes {
             }
             writer.endObject()
         }
+        for file in deployment.files {
+            writer.beginObject()
+            for absent in ["processDefinition", "decisionDefinition", "decisionRequirements", "form"] {
+                writer.nullMember(absent)
+            }
+            writer.key("resource")
+            writer.beginObject()
+            writer.member("resourceId", file.resourceID)
+            writer.member("resourceName", file.name)
+            writer.member("version", file.version)
+            writer.member("tenantId", file.tenantID)
+            writer.keyMember("resourceKey", file.key)
+            writer.endObject()
+            writer.endObject()
+        }
         writer.endArray()
         writer.endObject()
         return .json(writer)

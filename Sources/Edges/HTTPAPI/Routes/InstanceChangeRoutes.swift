@@ -6,17 +6,35 @@ enum InstanceChangeRoutes {
     /// Instructions of one kind in one request.
     private static let instructionLimit = 1_000
     private static let mappingLimit = 10_000
+    private static let suspensionOptions = ["includeCalled", "keepSignals"]
 
     static let routes = [
         Route(.POST, "/v2/process-instances/{processInstanceKey}/modification", query: ["dryRun"], modify),
         Route(.POST, "/v2/process-instances/{processInstanceKey}/migration", query: ["dryRun"], migrate),
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/suspension") {
-            try await perform($0) { .suspendInstance($0) }
-        },
+        Route(.POST, "/v2/process-instances/{processInstanceKey}/suspension", query: suspensionOptions, suspend),
+        Route(.POST, "/v2/process-instances/{processInstanceKey}/business-id-assignment", assignBusinessID),
         Route(.POST, "/v2/process-instances/{processInstanceKey}/resumption") {
             try await perform($0) { .resumeInstance($0) }
         },
     ]
+
+    @Sendable
+    private static func suspend(_ call: Call) async throws -> Response {
+        let includesCalled = try call.flag("includeCalled", default: false)
+        let keepsSignals = try call.flag("keepSignals", default: false)
+        return try await Self.perform(call) {
+            .suspendInstance($0, includesCalled: includesCalled, keepsSignals: keepsSignals)
+        }
+    }
+
+    @Sendable
+    private static func assignBusinessID(_ call: Call) async throws -> Response {
+        let key = try call.key("processInstanceKey")
+        guard let businessID = try call.object(allowed: ["businessId"]).businessID() else {
+            throw Problem.invalid("Expected a string for 'businessId', but got none")
+        }
+        return try await call.perform(.assignBusinessID(businessID, to: key))
+    }
 
     /// A command that needs nothing but the instance.
     private static func perform(_ call: Call, _ command: (Key) -> Command) async throws -> Response {

@@ -10,7 +10,7 @@ enum ProcessInstanceRoutes {
         "operationReference", "startInstructions", "runtimeInstructions", "awaitCompletion", "fetchVariables",
         "requestTimeout", "tags", "businessId",
     ]
-    private static let startInstructionLimit = 100
+    private static let instructionLimit = 100
 
     static let routes = [
         Route(.POST, "/v2/process-instances", create),
@@ -28,11 +28,6 @@ enum ProcessInstanceRoutes {
     private static func create(_ call: Call) async throws -> Response {
         let body = try call.object(allowed: Self.creationProperties)
         try body.checkOperationReference()
-        if let instructions = try body.objects("runtimeInstructions", allowed: ["type", "afterElementId"], limit: 100),
-            !instructions.isEmpty
-        {
-            try body.refuse("runtimeInstructions")
-        }
         var command = Command.CreateInstance(definition: try Self.definition(body))
         command.variables = try body.variables()
         command.tenantID = try body.tenantID()
@@ -42,10 +37,11 @@ enum ProcessInstanceRoutes {
             let instructions = try body.objects(
                 "startInstructions",
                 allowed: ["elementId"],
-                limit: Self.startInstructionLimit
+                limit: Self.instructionLimit
             )
             command.startElementIDs = try (instructions ?? []).map { try $0.requiredString("elementId") }
         }
+        if body.has("runtimeInstructions") { command.lastElementIDs = try Self.lastElementIDs(body) }
         let fetchVariables = try body.strings("fetchVariables") ?? []
         let requestTimeout = try body.integer("requestTimeout", in: 0...Int64.max) ?? 0
         guard try body.bool("awaitCompletion") ?? false else {
@@ -56,6 +52,21 @@ enum ProcessInstanceRoutes {
         if requestTimeout > 0 { options.timeout = min(.milliseconds(requestTimeout), call.limits.longestWait) }
         let answer = try await call.submitWaiting(.createInstance(command), options: options)
         return try Self.response(await call.awaited(command, answer))
+    }
+
+    private static func lastElementIDs(_ body: RequestObject) throws -> [String] {
+        let known = "TERMINATE_PROCESS_INSTANCE"
+        let instructions = try body.objects(
+            "runtimeInstructions",
+            allowed: ["type", "afterElementId"],
+            limit: Self.instructionLimit
+        )
+        return try (instructions ?? []).map { instruction in
+            if let type = try instruction.string("type"), type != known {
+                throw Problem.invalid("Expected '\(known)' as runtime instruction, but got \(Problem.quoted(type))")
+            }
+            return try instruction.requiredString("afterElementId")
+        }
     }
 
     private static func definition(_ body: RequestObject) throws(Problem) -> DefinitionReference {

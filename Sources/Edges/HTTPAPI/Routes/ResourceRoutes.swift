@@ -1,24 +1,70 @@
+import Gateway
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
 /// What was deployed.
 enum ResourceRoutes {
-    static let routes = [Route(.POST, "/v2/resources/{resourceKey}/deletion", delete)]
+    static let routes = [
+        Route(.POST, "/v2/resources/search") { try await $0.search(.file) },
+        Route(.GET, "/v2/resources/{resourceKey}") { try await $0.row(.file, key: "resourceKey") },
+        Route(.GET, "/v2/resources/{resourceKey}/content", script),
+        Route(.GET, "/v2/resources/{resourceKey}/content/binary") { call in
+            try Response.bytes(try await file(call).content, contentType: "application/octet-stream").answering(call)
+        },
+        Route(.POST, "/v2/resources/{resourceKey}/deletion", delete),
+    ]
+
+    private static func file(_ call: Call) async throws -> DeploymentResource {
+        let row = try await call.existingRow(.fileContent, try call.key("resourceKey"))
+        guard case .text(let name) = row.values[View.fileContent.position("resourceName")],
+            case .text(let hex) = row.values[View.fileContent.position("content")]
+        else { throw Problem.notFound("Expected a resource with content, but found none") }
+        let digits: [UInt8] = hex.utf8.map {
+            $0 - ($0 < UInt8(ascii: "A") ? UInt8(ascii: "0") : UInt8(ascii: "A") - 10)
+        }
+        var content: [UInt8] = []
+        for place in stride(from: 1, to: digits.count, by: 2) { content.append(digits[place - 1] << 4 | digits[place]) }
+        return DeploymentResource(name: name, content: content)
+    }
+
+    @Sendable
+    private static func script(_ call: Call) async throws -> Response {
+        let file = try await Self.file(call)
+        guard file.isScript else {
+            let detail = "Expected an RPA script, but got \(Problem.quoted(file.name)); ask for 'content/binary'"
+            throw Problem(status: 406, title: "NOT_ACCEPTABLE", detail: detail)
+        }
+        return try Response.bytes(file.content, contentType: "application/json").answering(call)
+    }
 
     @Sendable
     private static func delete(_ call: Call) async throws -> Response {
         let key = try call.key("resourceKey")
         let body = try call.object(allowed: ["operationReference", "deleteHistory"], isRequired: false)
         try body.checkOperationReference()
-        if try body.bool("deleteHistory") ?? false { try body.refuse("deleteHistory") }
-        let command = Command.deleteResource(key)
-        guard case .done = try await call.submit(command) else { throw Call.unexpectedAnswer(command.name) }
+        var definition: ViewRow?
+        if try body.bool("deleteHistory") ?? false {
+            definition = try await call.queries { try await $0.row(.processDefinition, key: key, consistency: $1) }
+        }
+        // The history of a definition that is gone already can still be deleted.
+        if definition?.values[View.processDefinition.position("state")] != .text("DELETED") {
+            let command = Command.deleteResource(key)
+            guard case .done = try await call.submit(command) else { throw Call.unexpectedAnswer(command.name) }
+        }
         var writer = JSONWriter()
         writer.beginObject()
         writer.keyMember("resourceKey", key)
         writer.key("batchOperation")
-        writer.null()
+        if definition == nil {
+            writer.null()
+        } else {
+            let operation = try await BatchRoutes.deleteInstances(ofDefinition: key, call)
+            writer.beginObject()
+            writer.keyMember("batchOperationKey", operation)
+            writer.member("batchOperationType", BatchOperationKind.delete.word)
+            writer.endObject()
+        }
         writer.endObject()
         return .json(writer)
     }

@@ -22,6 +22,11 @@ enum WaitStateRoutes {
         var end: String?
         /// Properties by their names, with the field that each has and its type in JSON, if that is another one.
         var details: [(name: String, field: String, type: ViewFieldType?)]
+
+        /// What holds for a row as long as the wait lasts.
+        var isOpen: [SearchFilter] {
+            self.end.map { [.compare(field: self.view.position($0), .exists, values: [.integer(0)])] } ?? []
+        }
     }
 
     private static let kinds = [
@@ -68,13 +73,15 @@ enum WaitStateRoutes {
     @Sendable
     private static func search(_ call: Call) async throws -> Response {
         let state = View.elementInstance.position("state")
-        let request = try SearchTranslator.request(
-            call.jsonBody(),
-            schema: .waitState,
-            within: .compare(field: state, .equal, values: [.text("ACTIVE")])
-        )
+        let body = try call.jsonBody()
+        let all = Self.kinds.map(\.word)
+        let words = try SearchTranslator.words(all, passing: "waitStateType", in: body, schema: .waitState)
+        let kinds = Self.kinds.filter { words.contains($0.word) }
+        var within = SearchFilter.compare(field: state, .equal, values: [.text("ACTIVE")])
+        if words != all { within = .all([within, .any(kinds.map { .related($0.view, .all($0.isOpen)) })]) }
+        let request = try SearchTranslator.request(body, schema: .waitState, within: within)
         let page = try await call.queries { try await $0.search(request, consistency: $1) }
-        let states = try await Self.waitStates(of: page.rows, call)
+        let states = try await Self.waitStates(kinds, of: page.rows, call)
         var writer = JSONWriter()
         writer.beginObject()
         writer.key("items")
@@ -103,7 +110,7 @@ enum WaitStateRoutes {
         var counts: [(elementID: ViewValue, count: Int)] = []
         for start in stride(from: 0, to: elements.count, by: Self.pageSize) {
             let page = Array(elements[start..<min(start + Self.pageSize, elements.count)])
-            let states = try await Self.waitStates(of: page, call)
+            let states = try await Self.waitStates(Self.kinds, of: page, call)
             for element in page where states[element.values[0]] != nil {
                 let id = element.values[view.position("elementId")]
                 if let place = counts.firstIndex(where: { $0.elementID == id }) {
@@ -130,22 +137,23 @@ enum WaitStateRoutes {
     }
 
     /// By the key of the element instance.
-    private static func waitStates(of elements: [ViewRow], _ call: Call) async throws -> [ViewValue: [WaitState]] {
+    private static func waitStates(
+        _ kinds: [Kind],
+        of elements: [ViewRow],
+        _ call: Call
+    ) async throws -> [ViewValue: [WaitState]] {
         guard !elements.isEmpty else { return [:] }
         let instanceField = View.elementInstance.position("processInstanceKey")
         let instances = Array(Set(elements.map { $0.values[instanceField] }))
         let keys = elements.map { $0.values[0] }
         var states: [ViewValue: [WaitState]] = [:]
-        for kind in Self.kinds {
+        for kind in kinds {
             let elementField = kind.view.position("elementInstanceKey")
-            var conditions: [SearchFilter] = [
+            let conditions: [SearchFilter] = [
                 .compare(field: kind.view.position("processInstanceKey"), .in, values: instances),
                 .compare(field: elementField, .in, values: keys),
             ]
-            if let end = kind.end {
-                conditions.append(.compare(field: kind.view.position(end), .exists, values: [.integer(0)]))
-            }
-            try await call.forEachRow(of: kind.view, .all(conditions)) { row in
+            try await call.forEachRow(of: kind.view, .all(conditions + kind.isOpen)) { row in
                 states[row.values[elementField], default: []].append(WaitState(kind: kind, row: row))
             }
         }

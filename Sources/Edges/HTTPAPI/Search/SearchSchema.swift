@@ -23,6 +23,8 @@ struct SearchSchema: Sendable {
         case tags
         /// The JSON array in this field has the text as an element.
         case listMember(Int)
+        /// The route evaluates it.
+        case ofRoute
         /// Documented, but nothing here can answer it.
         case unsupported
     }
@@ -51,8 +53,7 @@ struct SearchSchema: Sendable {
     /// The variables that one user task sees.
     static let userTaskVariable = SearchSchema(.variable, filters: ["name"])
 
-    /// Element instances that wait for something, whose type has another name there. One kind of wait state alone
-    /// cannot be asked for.
+    /// Element instances that wait for something, whose type has another name there.
     static let waitState: SearchSchema = {
         let names = [
             ("elementInstanceKey", "elementInstanceKey"), ("processInstanceKey", "processInstanceKey"),
@@ -65,7 +66,7 @@ struct SearchSchema: Sendable {
             let words = view.fields[position].documentedWords
             filters.append((name, words.map { .words(position, $0) } ?? .field(position)))
         }
-        filters.append(("waitStateType", .unsupported))
+        filters.append(("waitStateType", .ofRoute))
         var sorts: [(name: String, field: Int?)] = []
         for (name, position) in fields.dropLast() { sorts.append((name, position)) }
         return SearchSchema(view: view, filters: filters, sorts: sorts)

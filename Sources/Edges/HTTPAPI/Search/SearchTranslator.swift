@@ -41,6 +41,22 @@ struct SearchTranslator {
         return request
     }
 
+    /// The words that pass the condition on one property of a filter; all of them if there is no condition.
+    static func words(_ words: [String], passing name: String, in body: [UInt8], schema: SearchSchema) throws(Problem)
+        -> [String]
+    {
+        guard !body.isEmpty, let value = try Self.parse(body).objectValue?["filter"]?.objectValue?[name] else {
+            return words
+        }
+        var translator = SearchTranslator(schema)
+        var passing: [String] = []
+        for word in words {
+            let obstacles = try translator.onConstant(word, value, name: "filter." + name, words: words)
+            if obstacles.isEmpty { passing.append(word) }
+        }
+        return passing
+    }
+
     private static func parse(_ body: [UInt8]) throws(Problem) -> JSONValue {
         do {
             return try JSONParser.parse(body, limits: JSONLimits(depth: Self.depthLimit))
@@ -149,6 +165,7 @@ extension SearchTranslator {
         case .variables: return try self.variables(value, name)
         case .tags: return try self.tags(value, name)
         case .listMember(let field): return try self.listMember(value, field, name)
+        case .ofRoute: return []
         case .unsupported:
             throw .invalid("The filter property '\(name)' is not supported by this version of Thalweg")
         }

@@ -158,6 +158,7 @@ extension Execution {
             )
         }
         try keepForCompensation(active)
+        try followInstructions(after: active)
         guard let scope = active.record.scopeKey else {
             try instanceCompleted(active)
             return

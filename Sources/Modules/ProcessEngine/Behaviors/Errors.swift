@@ -67,11 +67,13 @@ extension Execution {
             inside.removeAll { host.model.elements[$0].parent == inner.index }
         }
         for index in inside + host.element.boundaryEvents {
-            guard let caught = kind.code(caughtBy: host.model.elements[index].event) else { continue }
-            switch caught {
-            case .none: if catchAll == nil { catchAll = index }
-            case .literal(code): return index
-            default: continue
+            for part in host.model.elements[index].eventParts {
+                guard let caught = kind.code(caughtBy: part) else { continue }
+                switch caught {
+                case .none: if catchAll == nil { catchAll = index }
+                case .literal(code): return index
+                default: continue
+                }
             }
         }
         return catchAll

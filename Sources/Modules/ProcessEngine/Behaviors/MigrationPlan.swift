@@ -86,8 +86,8 @@ struct MigrationPlan {
         }
     }
 
-    /// Checks a joining gateway at which flows wait.
-    func check(gateway index: Int, _ waiting: [TakenFlowRecord], _ faults: inout MigrationFaults) {
+    /// Checks a joining gateway at which these flows have arrived.
+    func check(gateway index: Int, _ arrived: [Int32], _ faults: inout MigrationFaults) {
         let gateway = source.model.elements[index]
         guard let place = elements[index] else {
             return faults.add("a mapping for gateway '\(gateway.id)', at which flows wait, but there is none")
@@ -107,7 +107,7 @@ struct MigrationPlan {
             )
         }
         var taken: Set<Int> = []
-        for flow in waiting.map({ Int($0.flow) }) {
+        for flow in arrived.map({ Int($0) }) {
             let id = source.model.flows[flow].id
             guard let to = flows[flow] else {
                 faults.add("a mapping for sequence flow '\(id)', which was taken to '\(gateway.id)', but there is none")
@@ -132,7 +132,10 @@ struct MigrationPlan {
         if loops[0] != loops[1] { return "is done \(loops[1]), not \(loops[0])" }
         if old.adHoc?.isSequential != new.adHoc?.isSequential { return "does its elements in another order" }
         if old.isTransaction != new.isTransaction { return "is a transaction, or is none any more" }
-        let events = [old, new].map { $0.eventBehavior.map { ObjectIdentifier(type(of: $0)) } }
+        if old.waitsForAll != new.waitsForAll || old.waitsForAll && old.isInterrupting != new.isInterrupting {
+            return "waits for its events in another way"
+        }
+        let events = [old, new].map { $0.eventBehaviors.map { ObjectIdentifier(type(of: $0)) } }
         return events[0] == events[1] ? nil : "has another kind of event"
     }
 

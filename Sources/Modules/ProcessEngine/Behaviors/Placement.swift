@@ -169,7 +169,7 @@ extension Execution {
     func activatePlaced(in scope: Key, of instance: Key) throws {
         for child in try state.activeChildren(scope: scope, processInstance: instance, limit: .max) {
             if child.state == .activating { enqueue(.activate(child.key)) }
-            if child.awaitsProcess { enqueue(.complete(child.key)) }
+            if child.awaitsProcess, try !located(child).element.waitsForAll { enqueue(.complete(child.key)) }
         }
     }
 

@@ -92,6 +92,7 @@ extension Execution {
         }
         try emit(ElementTerminated(key: record.key, scope: record.scopeKey, time: now))
         try keepForCancellation(active)
+        try followInstructions(after: active)
         guard let scope = record.scopeKey else {
             try emit(InstanceEnded(key: record.key, state: .terminated, time: now))
             if let request = active.instance.record.awaitingRequest {

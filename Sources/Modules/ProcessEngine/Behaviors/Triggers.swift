@@ -2,20 +2,28 @@ import BPMNModel
 
 extension Execution {
     /// An event happened at the element with this id, for which the element instance `key` waits.
-    func trigger(_ elementID: String, host key: Key, variables: VariableDocument) throws {
+    func trigger(_ elementID: String, host key: Key, variables: VariableDocument, part: Key) throws {
         let host = try located(key)
-        try trigger(try host.instance.process.place(of: elementID), host: host, variables: variables)
+        try trigger(try host.instance.process.place(of: elementID), host: host, variables: variables, part: part)
     }
 
     /// An event happened for which `host` waits: its own, one behind an event-based gateway, a boundary event, or the
     /// start of an event sub-process inside.
-    func trigger(_ elementIndex: Int, host: ActiveElement, variables: VariableDocument) throws {
+    ///
+    /// - Parameter part: which part of a parallel multiple event it is (`EventPartRecord.partKey`).
+    func trigger(_ elementIndex: Int, host: ActiveElement, variables: VariableDocument, part: Key = Key(0)) throws {
         // A boundary event also helps an element out that an incident keeps from completing.
         guard host.record.state == .activated || host.record.state == .completing && elementIndex != host.index else {
             return
         }
+        var variables = variables
+        if host.model.elements[elementIndex].waitsForAll {
+            let event = host.model.elements[elementIndex]
+            guard let all = try gather(part, of: event, host: host.key, variables: variables) else { return }
+            variables = all
+        }
         if elementIndex == host.index {
-            if try !takePart(host, variables: variables) { try complete(host, result: variables) }
+            try complete(host, result: variables)
         } else if host.element.kind == .eventBasedGateway {
             guard
                 let flow = host.element.outgoing.first(where: { host.model.flows[$0].target == elementIndex }),
@@ -25,6 +33,7 @@ extension Execution {
             try emit(ElementCompleted(key: host.key, scope: scope, time: now, takenFlows: [Int32(flow)]))
             let event = newElement(elementIndex, scope: scope, instance: host.instance, consumedFlows: 1)
             try complete(event, result: variables)
+            try followInstructions(after: host)
         } else if host.model.elements[elementIndex].kind == .startEvent {
             try startEventSubProcess(elementIndex, in: host, variables: variables)
         } else {

@@ -4,7 +4,7 @@ package import Records
 extension EngineCommands {
     static let changes: [any CommandKind.Type] = [
         Command.ModifyInstance.self, Command.MigrateInstance.self, Command.SuspendInstance.self,
-        Command.ResumeInstance.self,
+        Command.ResumeInstance.self, Command.AssignBusinessID.self,
     ]
 }
 
@@ -19,7 +19,15 @@ extension Command {
         Command(MigrateInstance(key: key, definitionKey: definition, mappings: mappings))
     }
 
-    package static func suspendInstance(_ key: Key) -> Command { Command(SuspendInstance(key: key)) }
+    package static func assignBusinessID(_ businessID: String, to key: Key) -> Command {
+        Command(AssignBusinessID(key: key, businessID: businessID))
+    }
+
+    package static func suspendInstance(_ key: Key, includesCalled: Bool = false, keepsSignals: Bool = false) -> Command
+    {
+        Command(SuspendInstance(key: key, includesCalled: includesCalled, keepsSignals: keepsSignals))
+    }
+
     package static func resumeInstance(_ key: Key) -> Command { Command(ResumeInstance(key: key)) }
 
     /// All of it is done, or nothing.
@@ -47,8 +55,15 @@ extension Command {
         var mappings: [MappingInstruction] = []
     }
 
+    struct AssignBusinessID: Hashable, Sendable {
+        var key = Key(0)
+        var businessID = ""
+    }
+
     struct SuspendInstance: Hashable, Sendable {
         var key = Key(0)
+        var includesCalled = false
+        var keepsSignals = false
     }
 
     struct ResumeInstance: Hashable, Sendable {
@@ -128,12 +143,14 @@ extension Command.SuspendInstance: EngineCommand, FieldCoded {
 
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("processInstanceKey", &key)
+        try visitor.field("includeCalled", &includesCalled)
+        try visitor.field("keepSignals", &keepsSignals)
     }
 
     var culprit: Culprit { .key(.elementInstance, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.suspend(key)
+        try execution.suspend(key, includesCalled: includesCalled, keepsSignals: keepsSignals)
     }
 }
 
@@ -150,5 +167,22 @@ extension Command.ResumeInstance: EngineCommand, FieldCoded {
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
         try execution.resume(key)
+    }
+}
+
+extension Command.AssignBusinessID: EngineCommand, FieldCoded {
+    static let number: UInt8 = 185
+    static let name = "ASSIGN_BUSINESS_ID"
+    static let blank = Self()
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("processInstanceKey", &key)
+        try visitor.field("businessId", &businessID)
+    }
+
+    var culprit: Culprit { .key(.elementInstance, key) }
+
+    func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
+        try execution.assignBusinessID(businessID, to: key)
     }
 }

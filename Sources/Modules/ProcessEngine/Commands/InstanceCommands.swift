@@ -36,6 +36,8 @@ extension Command {
         package var tenantID: String
         /// Element ids to start at instead of the none start event.
         package var startElementIDs: [String]
+        /// Element ids after any of which the instance is terminated.
+        package var lastElementIDs: [String] = []
         package var tags: [String]
         package var businessID: String?
         /// When set, the answer comes when the instance has completed.
@@ -120,6 +122,7 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
         try visitor.list("tags", &tags)
         try visitor.field("businessId", &businessID)
         try visitor.field("awaitCompletion", &awaitedResult)
+        try visitor.list("runtimeInstructions", &lastElementIDs)
     }
 
     package var place: CommandPlace { .anywhere }

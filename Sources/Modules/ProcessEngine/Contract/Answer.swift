@@ -40,12 +40,18 @@ extension Answer {
         package var tenantID: String
         /// In the order of the resources and of the processes inside each.
         package var processes: [DeployedProcess]
+        /// The files that are not models.
+        package var files: [FileVersionRecord]
 
-        package init(key: Key, tenantID: String, processes: [DeployedProcess]) {
+        package init(key: Key, tenantID: String, processes: [DeployedProcess], files: [FileVersionRecord] = []) {
             self.key = key
             self.tenantID = tenantID
             self.processes = processes
+            self.files = files
         }
+
+        /// Of all that was deployed.
+        var keys: [Key] { processes.map(\.definitionKey) + files.map(\.key) }
     }
 
     package struct DeployedProcess: Hashable, Sendable {

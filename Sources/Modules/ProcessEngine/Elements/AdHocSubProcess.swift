@@ -273,16 +273,29 @@ extension CompiledProcess {
 
     /// What there is to choose from, as workers and people are told.
     func adHocElements(of scope: Int) -> [UInt8] {
+        if let known = adHocDescriptions[scope] { return known }
         var writer = JSONWriter()
         writer.beginArray()
         for index in model.elements[scope].children where isActivatable(index) {
+            let element = model.elements[index]
             writer.beginObject()
-            writer.member("elementId", model.elements[index].id)
-            writer.key("elementName")
-            if let name = model.elements[index].name { writer.string(name) } else { writer.null() }
+            writer.member("elementId", element.id)
+            for (name, text) in [("elementName", element.name), ("documentation", element.notes?.documentation)] {
+                writer.key(name)
+                if let text { writer.string(text) } else { writer.null() }
+            }
+            writer.key("properties")
+            writer.raw(VariableConversion.object((element.notes?.properties ?? []).map { ($0.key, $0.value) }))
+            var parameters: [FEELValue] = []
+            for case .feel(let source)? in element.inputMappings.map(\.source) {
+                parameters += (try? FEELExpression.toolParameters(in: source)) ?? []
+            }
+            writer.key("parameters")
+            writer.raw(VariableConversion.json(of: .list(parameters)))
             writer.endObject()
         }
         writer.endArray()
+        adHocDescriptions[scope] = writer.bytes
         return writer.bytes
     }
 }

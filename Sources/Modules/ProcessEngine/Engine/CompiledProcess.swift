@@ -8,6 +8,10 @@ final class CompiledProcess {
     let model: ProcessModel
     /// Whether the state says which numbers its elements and flows have. Instances begin only then.
     fileprivate(set) var isLaidOut: Bool
+    /// False while no instance has runtime instructions, which spares all others the look-up.
+    var mayHaveInstructions = false
+    /// `adHocSubProcessElements` of the ad-hoc sub-processes that have been activated.
+    var adHocDescriptions: [Int: [UInt8]] = [:]
     private var expressions: [TextID: FEELExpression] = [:]
     /// For each scope: the positions of the gateways and activities directly inside at which flows may wait for others.
     let joiningGateways: [Int: [Int]]
@@ -175,6 +179,7 @@ final class DefinitionCache {
         }
         if processes.count >= DefinitionCache.entryLimit { processes.removeAll() }
         let process = CompiledProcess(definition: definition, model: model, isLaidOut: layout != nil)
+        process.mayHaveInstructions = try state.hasRuntimeInstructions(definitionKey: key)
         processes[key] = process
         hasNewSinceMark = true
         return process

@@ -37,6 +37,8 @@ package struct EngineLimits: Hashable, Sendable {
     package var conditionsPerStep = 250
     /// Subscriptions that one message reaches at most.
     package var subscriptionsPerMessage = 1_000
+    /// Signals that are kept for one suspended instance.
+    package var keptSignals: Int32 = 1_000
     /// Steps of one expression.
     package var expressionSteps = 1_000_000
     /// Called instances nested inside each other.

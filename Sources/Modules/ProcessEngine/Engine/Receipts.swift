@@ -119,8 +119,10 @@ extension Execution {
         tenantID: String
     ) throws -> Repetition {
         if let transfer, try isOnItsWay(transfer) { return .pending(awaitedInstance: nil) }
-        let processes = try definitions.map { deployed(try process($0).definition) }
-        return .answered(.deployed(.init(key: key, tenantID: tenantID, processes: processes)))
+        // Their keys come after those of the processes.
+        let files = try definitions.compactMap { try state.fileVersion($0) }
+        let processes = try definitions.dropLast(files.count).map { deployed(try process($0).definition) }
+        return .answered(.deployed(.init(key: key, tenantID: tenantID, processes: processes, files: files)))
     }
 
     func creation(_ key: Key, _ definition: Key, _ command: Command.CreateInstance) throws -> Repetition {

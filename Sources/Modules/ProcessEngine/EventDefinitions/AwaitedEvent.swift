@@ -41,11 +41,6 @@ extension AwaitedEvent {
         try execution.state.rows(Subscription.self).scan(Subscription.element, [.key(host)])
     }
 
-    /// Whether something still waits on behalf of an element instance.
-    static func isWaiting(_ host: Key, in execution: Execution) throws -> Bool {
-        try !execution.state.rows(Subscription.self).scan(Subscription.element, [.key(host)], limit: 1).isEmpty
-    }
-
     /// Ends what waits on behalf of an element instance, for the events that are meant.
     static func close(_ host: Key, _ isMeant: (_ elementID: String) -> Bool, in execution: Execution) throws {
         for subscription in try subscriptions(of: host, in: execution) where isMeant(subscription.elementID) {

@@ -82,7 +82,7 @@ struct ConditionalEvent: AwaitedEvent, ResumableEvent {
             return
         }
         if subscription.isInterrupting { try execution.emit(ConditionSubscriptionClosed(key)) }
-        try execution.trigger(index, host: host, variables: VariableDocument())
+        try execution.trigger(index, host: host, variables: VariableDocument(), part: key)
     }
 
     /// Whatever is not true does not hold: variables may still be missing.
@@ -189,7 +189,7 @@ extension ConditionSubscriptionRecord: EventSubscription {
         elementID = event.id
         definitionKey = host.instance.record.definitionKey
         isInterrupting = event.isInterrupting
-        for case .conditional(let definition) in event.eventParts.prefix(1) { describe(definition) }
+        for case .conditional(let definition) in event.eventParts.reversed() { describe(definition) }
     }
 
     /// Says what is waited for.

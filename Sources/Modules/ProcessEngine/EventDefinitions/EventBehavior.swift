@@ -122,12 +122,12 @@ enum EventBehaviors {
 
     /// Kinds that wait, in the order in which what they wait for is opened and closed.
     static let waiting: [any AwaitedEvent.Type] = [
-        MessageEvent.self, SignalEvent.self, TimerEvent.self, ConditionalEvent.self,
+        MessageEvent.self, SignalEvent.self, TimerEvent.self, ConditionalEvent.self, MultipleEvent.self,
     ]
 
     /// What else leaves something for a later step.
     private static let resumedApart: [any Resumable.Type] = [
-        LoopBehavior.self, CompensationEvent.self, VariableChanges.self,
+        LoopBehavior.self, CompensationEvent.self, VariableChanges.self, KeptSignal.self,
     ]
 
     static let resumable = Dictionary(
@@ -150,6 +150,7 @@ extension CompiledProcess {
         let inside = kind.traits.role == .wrapper ? [] : eventSubProcessStarts[index] ?? []
         switch element.kind {
         case .intermediateCatchEvent, .receiveTask: return element.boundaryEvents + [index]
+        case .startEvent where element.parent == 0 && element.waitsForAll: return [index]
         case .eventBasedGateway: return element.boundaryEvents + element.outgoing.map { model.flows[$0].target }
         default: return element.boundaryEvents + inside
         }
@@ -184,9 +185,12 @@ extension Execution {
 
     private func closeTriggers(_ events: [Int], of active: ActiveElement, _ isMeant: (String) -> Bool) throws {
         guard !events.isEmpty else { return }
-        let kinds = Set(
+        var kinds = Set(
             events.flatMap { active.model.elements[$0].eventBehaviors.map { ObjectIdentifier(type(of: $0)) } }
         )
+        if events.contains(where: { active.model.elements[$0].waitsForAll }) {
+            kinds.insert(ObjectIdentifier(MultipleEvent.self))
+        }
         for kind in EventBehaviors.waiting where kinds.contains(ObjectIdentifier(kind)) {
             try kind.close(active.key, isMeant, in: self)
         }

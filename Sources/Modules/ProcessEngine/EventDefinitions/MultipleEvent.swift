@@ -1,7 +1,11 @@
 import BPMNModel
+import Records
 
 /// Waits for several events at one place: for the first of them, or for all.
-struct MultipleEvent: EventBehavior {
+struct MultipleEvent: AwaitedEvent {
+    /// Its parts have subscriptions of their own; its rows say which of them have happened.
+    typealias Subscription = EventPartRecord
+
     let parts: [any EventBehavior]
 
     func prepare(
@@ -13,6 +17,16 @@ struct MultipleEvent: EventBehavior {
         let prepared = try parts.compactMap { try $0.prepare(element, for: active, chain: chain, in: execution) }
         return { host in for open in prepared { try open(host) } }
     }
+
+    static func closeStarts(of definition: Key, in execution: Execution) throws -> [TextID: Key] { [:] }
+}
+
+extension EventPartRecord: EventSubscription {
+    typealias Opened = EventPartKept
+
+    var closed: any EventKind { EventPartRemoved(key) }
+
+    mutating func move(to event: Element, of host: ActiveElement) { elementID = event.id }
 }
 
 extension Element {
@@ -23,21 +37,54 @@ extension Element {
 }
 
 extension Execution {
-    /// One of several events happened. If all of them have to, what it brings is kept until the last one has happened;
-    /// then all of it leaves together.
+    /// Notes that one part of a parallel multiple event has happened. If it happens again before the others, it counts
+    /// once, with its latest variables.
     ///
-    /// - Returns: whether the event was one of several that all have to happen.
-    func takePart(_ host: ActiveElement, variables: VariableDocument) throws -> Bool {
-        guard case .multiple(let multiple)? = host.element.event, multiple.isParallel else { return false }
-        try setAllLocal(variables, scope: host.key, instance: host.instance.key)
-        for kind in EventBehaviors.waiting {
-            if try kind.isWaiting(host.key, in: self) { return true }
+    /// - Returns: the variables of all parts when this was the last one missing; otherwise nil.
+    func gather(
+        _ part: Key,
+        of event: Element,
+        host: Key,
+        variables: VariableDocument
+    ) throws -> VariableDocument? {
+        let kept = try state.rows(EventPartRecord.self).scan(EventPartRecord.element, [.key(host)])
+            .filter { $0.elementID.hasSameBytes(as: event.id) }
+        let others = kept.filter { $0.partKey != part }
+        let isLast = others.count + 1 >= event.eventParts.count
+        for row in kept where isLast || row.partKey == part { try emit(EventPartRemoved(row.key)) }
+        guard isLast else {
+            let row = EventPartRecord(
+                key: newKey(),
+                elementInstanceKey: host,
+                elementID: event.id,
+                partKey: part,
+                variables: variables
+            )
+            try emit(EventPartKept(row))
+            return nil
         }
-        if host.element.outputMappings.isEmpty {
-            let outside = try scopeChain(host.record).dropFirst()
-            try propagateAll(try visibleLocals(of: host), chain: outside, instance: host.instance.key)
+        var names: Set<TextID> = []
+        let entries = others.flatMap(\.variables.entries) + variables.entries
+        let latest = entries.reversed().filter { names.insert(TextID($0.name)).inserted }
+        return VariableDocument(Array(latest.reversed()))
+    }
+
+    /// The first message of a parallel multiple start event has created an instance. It stays at that event until the
+    /// other messages have come with the same correlation key.
+    func awaitOtherMessages(at start: Int, in root: ActiveElement, after first: MessageRecord) throws {
+        var event = newElement(start, scope: root.key, instance: root.instance, consumedFlows: 0)
+        let element = event.element
+        var names = try state.startSubscriptions(definitionKey: root.instance.record.definitionKey)
+            .filter { $0.elementID.hasSameBytes(as: element.id) }.map(\.messageName)
+        if let place = names.firstIndex(where: { $0.hasSameBytes(as: first.name) }) { names.remove(at: place) }
+        try enterActivated(&event)
+        for name in names {
+            let message = MessageDefinition(name: .literal(name), correlationKey: .literal(first.correlationKey))
+            try MessageEvent(definition: message).prepare(element, for: event, chain: [root.key], in: self)?(event)
         }
-        try complete(host)
-        return true
+        // Event sub-processes wait from now on, and may need these variables.
+        let reader = element.outputMappings.isEmpty ? root.key : event.key
+        try setAllLocal(first.variables, scope: reader, instance: root.key)
+        try trigger(start, host: event, variables: VariableDocument())
     }
 }

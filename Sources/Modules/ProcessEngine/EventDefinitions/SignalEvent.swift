@@ -185,9 +185,49 @@ extension Execution {
             )
             return
         }
-        guard try isRunnable(instance) else { return }
+        guard try isRunnable(instance) else { return try keep(variables, for: subscription, of: instance) }
         if subscription.isInterrupting { try emit(SignalSubscriptionClosed(subscription.key)) }
-        try trigger(subscription.elementID, host: elementInstance, variables: variables)
+        try trigger(subscription.elementID, host: elementInstance, variables: variables, part: subscription.key)
+    }
+
+    /// Keeps a signal for a suspended instance, if the operator has asked for that.
+    private func keep(_ variables: VariableDocument, for waiting: SignalSubscriptionRecord, of instance: Key) throws {
+        guard var suspension = try state.rows(SuspensionRecord.self).get(instance), suspension.signalsLeft > 0 else {
+            return
+        }
+        suspension.signalsLeft -= 1
+        try emit(SuspensionChanged(suspension))
+        let signal = SignalRecord(
+            key: newKey(),
+            name: waiting.signalName,
+            variables: variables,
+            tenantID: waiting.tenantID,
+            reached: waiting.key
+        )
+        try emit(SignalKept(signal))
+        let step = Step.resume(event: KeptSignal.number, signal.key)
+        try emit(InputHeld(HeldInputRecord(key: newKey(), processInstanceKey: instance, steps: [step])))
+    }
+
+    fileprivate func deliverKeptSignal(_ key: Key) throws {
+        guard let signal = try state.signal(key) else { return }
+        try emit(SignalDelivered(key))
+        guard let subscription = try state.signalSubscription(signal.reached),
+            let host = subscription.elementInstanceKey, try !isEnding(try scopeChain(try located(host).record))
+        else { return }
+        try trigger(subscription, variables: signal.variables, origin: nil)
+    }
+}
+
+/// A signal that came while an instance was suspended.
+struct KeptSignal: Resumable {
+    static let number: UInt8 = 91
+
+    static func resume(_ key: Key, in execution: Execution) throws { try execution.deliverKeptSignal(key) }
+
+    static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
+        guard let signal = try execution.state.signal(key) else { return nil }
+        return try execution.state.signalSubscription(signal.reached)?.processInstanceKey
     }
 }
 

@@ -3,8 +3,9 @@ import FEEL
 import Records
 
 /// Waits until a time, or starts instances at times.
-struct TimerEvent: AwaitedEvent {
+struct TimerEvent: AwaitedEvent, ResumableEvent {
     typealias Subscription = TimerRecord
+    static let number: UInt8 = 90
 
     let definition: TimerDefinition
 
@@ -64,6 +65,17 @@ struct TimerEvent: AwaitedEvent {
             try execution.emit(TimerRemoved(key: timer.key, isTriggered: false))
         }
         return [:]
+    }
+
+    /// Fires a timer that became due while its instance was suspended.
+    static func resume(_ key: Key, in execution: Execution) throws {
+        guard let timer = try execution.state.timer(key), let hostKey = timer.elementInstanceKey else { return }
+        let host = try execution.located(hostKey)
+        if try !execution.isEnding(try execution.scopeChain(host.record)) { try execution.fire(timer, at: host) }
+    }
+
+    static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
+        try execution.state.timer(key)?.processInstanceKey
     }
 
     private func schedule(_ value: FEELValue, at element: Element, in execution: Execution) throws -> TimerSchedule {

@@ -4,7 +4,7 @@ package import Records
 extension EngineEvents {
     static let definitions: [any EventKind.Type] = [
         DefinitionAdded.self, ResourceAdded.self, StartSubscriptionOpened.self, StartSubscriptionClosed.self,
-        ProcessLaidOut.self, DefinitionDeleted.self,
+        ProcessLaidOut.self, DefinitionDeleted.self, FileVersionAdded.self,
     ]
 }
 
@@ -18,6 +18,12 @@ package struct ResourceAdded: InsertsRow {
     package static let number: UInt64 = 2
     package var row: ResourceRecord
     package init(_ row: ResourceRecord) { self.row = row }
+}
+
+package struct FileVersionAdded: InsertsRow {
+    package static let number: UInt64 = 542
+    package var row: FileVersionRecord
+    package init(_ row: FileVersionRecord) { self.row = row }
 }
 
 package struct StartSubscriptionOpened: InsertsRow {
@@ -42,7 +48,7 @@ package struct ProcessLaidOut: InsertsRow {
     package var contentBytes: Int { (row.elementIDs + row.flowIDs).reduce(0) { $0 + $1.utf8.count } }
 }
 
-/// Nothing begins by a definition any more.
+/// Nothing begins by a definition any more; or, for the key of a file, no job links to it any more.
 package struct DefinitionDeleted: EventKind, FieldCoded {
     package static let number: UInt64 = 370
     package static let blank = Self()
@@ -57,5 +63,8 @@ package struct DefinitionDeleted: EventKind, FieldCoded {
 
     package func apply(to state: any GroupState) throws {
         try state.rows(DefinitionRecord.self).update(key) { $0.deletedAt = time }
+        if try state.rows(FileVersionRecord.self).update(key, { $0.deletedAt = time }) {
+            try state.rows(ResourceRecord.self).remove(key)
+        }
     }
 }

@@ -2,7 +2,9 @@ package import Identifiers
 package import Records
 
 extension EngineEvents {
-    static let instances: [any EventKind.Type] = [InstanceCreated.self, InstanceEnded.self]
+    static let instances: [any EventKind.Type] = [InstanceCreated.self, InstanceEnded.self, BusinessIDAssigned.self]
+
+    static let runtimeInstructions: [any EventKind.Type] = [InstructionsGiven.self, InstructionsRemoved.self]
 
     static let variables: [any EventKind.Type] = [VariableCreated.self, VariableUpdated.self]
 
@@ -39,6 +41,36 @@ package struct InstanceEnded: EventKind, FieldCoded {
     }
 
     package var counter: EventCounter? { state == .completed ? .instancesCompleted : .instancesTerminated }
+}
+
+package struct BusinessIDAssigned: EventKind, FieldCoded {
+    package static let number: UInt64 = 549
+    package static let blank = Self()
+
+    package var key = Key(0)
+    package var businessID = ""
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("processInstanceKey", &key)
+        try visitor.field("businessId", &businessID)
+    }
+
+    package func apply(to state: any GroupState) throws {
+        try state.rows(ProcessInstanceRecord.self).update(key) { $0.businessID = businessID }
+    }
+}
+
+package struct InstructionsGiven: InsertsRow {
+    package static let number: UInt64 = 543
+    package var row: RuntimeInstructionRecord
+    package init(_ row: RuntimeInstructionRecord) { self.row = row }
+}
+
+package struct InstructionsRemoved: RemovesRow {
+    package typealias Row = RuntimeInstructionRecord
+    package static let number: UInt64 = 544
+    package var key: Key
+    package init(_ key: Key) { self.key = key }
 }
 
 package struct VariableCreated: InsertsRow {

@@ -3,7 +3,7 @@ package import Records
 extension EngineEvents {
     static let signals: [any EventKind.Type] = [
         SignalSubscriptionOpened.self, SignalSubscriptionClosed.self, SignalBroadcast.self, SignalReached.self,
-        SignalDelivered.self,
+        SignalDelivered.self, SignalKept.self,
     ]
 }
 
@@ -52,4 +52,13 @@ package struct SignalDelivered: RemovesRow {
     package static let number: UInt64 = 184
     package var key: Key
     package init(_ key: Key) { self.key = key }
+}
+
+/// A signal waits for the suspended instance whose subscription it has reached.
+package struct SignalKept: InsertsRow {
+    package static let number: UInt64 = 548
+    package var row: SignalRecord
+    package init(_ row: SignalRecord) { self.row = row }
+
+    package var contentBytes: Int { row.variables.byteCount }
 }

@@ -4,7 +4,7 @@ package import Records
 extension EngineEvents {
     static let suspensions: [any EventKind.Type] = [
         InstanceSuspended.self, InstanceResumed.self, InputHeld.self, HeldInputTaken.self, JobHeld.self,
-        JobReleased.self,
+        JobReleased.self, SuspensionNoted.self, SuspensionChanged.self, SuspensionRemoved.self,
     ]
 }
 
@@ -86,4 +86,23 @@ package struct JobReleased: EventKind, FieldCoded {
     package func apply(to state: any GroupState) throws {
         try state.rows(JobRecord.self).update(key) { $0.state = .activatable }
     }
+}
+
+package struct SuspensionNoted: InsertsRow {
+    package static let number: UInt64 = 545
+    package var row: SuspensionRecord
+    package init(_ row: SuspensionRecord) { self.row = row }
+}
+
+package struct SuspensionChanged: ReplacesRow {
+    package static let number: UInt64 = 546
+    package var row: SuspensionRecord
+    package init(_ row: SuspensionRecord) { self.row = row }
+}
+
+package struct SuspensionRemoved: RemovesRow {
+    package typealias Row = SuspensionRecord
+    package static let number: UInt64 = 547
+    package var key: Key
+    package init(_ key: Key) { self.key = key }
 }

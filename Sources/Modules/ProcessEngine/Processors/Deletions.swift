@@ -6,8 +6,12 @@ extension Execution {
     /// its events; version numbers are not given again (camunda8.md, section 2.17). The answer comes when the cluster
     /// group knows as well, so that a deployment behind it makes a new version.
     func deleteResource(_ key: Key, request: RequestID) throws -> Answer? {
+        if let file = try state.fileVersion(key), file.deletedAt == nil {
+            try emit(DefinitionDeleted(key: key, time: now))
+            return try tellCluster(.deletion(key, at: now), request: request)
+        }
         guard let definition = try state.definition(key), definition.deletedAt == nil else {
-            throw Rejection(.notFound, "Expected a deployed process definition with key \(key), but there is none")
+            throw Rejection(.notFound, "Expected a deployed definition or resource with key \(key), but there is none")
         }
         if let instance = try state.activeInstance(of: key) {
             throw Rejection(

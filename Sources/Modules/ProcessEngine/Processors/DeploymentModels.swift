@@ -33,6 +33,27 @@ enum DeploymentBinding {
         guard faults.isEmpty else { throw Rejection(.invalidArgument, faults.joined(separator: "\n")) }
     }
 
+    /// Refuses links to files that are not in the deployment, and gives a new version to a process whose file is newer.
+    static func link(_ models: inout [DeployedModel], to files: [FileVersionRecord]) throws {
+        var faults: [String] = []
+        for (position, deployed) in models.enumerated() {
+            for (elementID, resourceID) in deployed.model.resourcesBoundToDeployment {
+                guard let file = files.first(where: { $0.resourceID.hasSameBytes(as: resourceID) }) else {
+                    faults.append(
+                        "Expected resource '\(resourceID.prefix(200))' in the same deployment, because "
+                            + "'\(elementID)' of process '\(deployed.model.id)' links it with the binding "
+                            + "'deployment', but it is not there; send it along or choose another binding"
+                    )
+                    continue
+                }
+                if let latest = deployed.latest, latest.deploymentKey < file.deploymentKey {
+                    models[position].keepsVersion = false
+                }
+            }
+        }
+        guard faults.isEmpty else { throw Rejection(.invalidArgument, faults.prefix(100).joined(separator: "\n")) }
+    }
+
     /// Gives a new version also to what is bound to something new.
     static func renew(_ models: inout [DeployedModel]) {
         guard models.contains(where: { !$0.keepsVersion }), models.contains(where: \.keepsVersion) else { return }

@@ -9,8 +9,9 @@ extension Execution {
         guard !resources.isEmpty else {
             throw Rejection(.invalidArgument, "Expected at least one resource, but got none")
         }
-        let models = try compare(resources, tenantID: tenantID)
         let deploymentKey = newKey()
+        let files = try deployFiles(resources.filter { !$0.isModel }, tenantID: tenantID, deployment: deploymentKey)
+        let models = try compare(resources, beside: files, tenantID: tenantID)
         var deployed: [Answer.DeployedProcess] = []
         var definitions: [DefinitionRecord] = []
         var resourceKeys: [Int: Key] = [:]
@@ -50,7 +51,7 @@ extension Execution {
             definitions.append(definition)
             deployed.append(self.deployed(definition))
         }
-        let result = Answer.Deployment(key: deploymentKey, tenantID: tenantID, processes: deployed)
+        let result = Answer.Deployment(key: deploymentKey, tenantID: tenantID, processes: deployed, files: files)
         // Even when all is known: an earlier deployment may still be on its way, and this answer must not overtake it.
         let isNothingOnItsWay =
             try group == EngineGroups.instances
@@ -60,7 +61,11 @@ extension Execution {
     }
 
     /// The processes of a deployment in its order, and which of them are new.
-    private func compare(_ resources: [DeploymentResource], tenantID: String) throws -> [DeployedModel] {
+    private func compare(
+        _ resources: [DeploymentResource],
+        beside files: [FileVersionRecord],
+        tenantID: String
+    ) throws -> [DeployedModel] {
         var models: [DeployedModel] = []
         for (index, processes) in try readModels(resources).enumerated() {
             let resource = resources[index]
@@ -83,6 +88,7 @@ extension Execution {
             }
         }
         try DeploymentBinding.check(models)
+        try DeploymentBinding.link(&models, to: files)
         DeploymentBinding.renew(&models)
         return models
     }
@@ -92,6 +98,10 @@ extension Execution {
         var faults: [String] = []
         var seen: [TextID: String] = [:]
         for resource in resources {
+            guard resource.isModel else {
+                parsed.append([])
+                continue
+            }
             do {
                 let models = try environment.modelReader.models(in: resource.content, resourceName: resource.name)
                 for model in models {
@@ -132,7 +142,7 @@ extension Execution {
         let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
         transaction.receipt = .deployment(
             deployment.key,
-            definitions: deployment.processes.map(\.definitionKey),
+            definitions: deployment.keys,
             transfer: sequence
         )
         for target in try state.instanceGroups() {
@@ -173,6 +183,9 @@ extension Execution {
                     try emit(ResourceAdded(resource))
                 }
                 try takeOver(definitions, isCareful: try quarantinedTransfer(sequence, from: sourceGroup, definitions))
+            case .files(let files, let resources):
+                for resource in resources { try emit(ResourceAdded(resource)) }
+                for file in files { try emit(FileVersionAdded(file)) }
             case .deletion(let key, let time): try emit(DefinitionDeleted(key: key, time: time))
             case .subscription(let subscription, let isNew):
                 try openRemote(subscription, isNew: isNew && !isPutAside(sequence, from: sourceGroup))
@@ -255,8 +268,12 @@ extension Execution {
 extension OutboxRecord {
     /// As it is sent: with the files its definitions come from, which the state keeps once.
     package func withResources(from state: any GroupState) throws -> OutboxRecord {
-        guard case .definitions(let definitions, let resources) = content, resources.isEmpty else { return self }
         var complete = self
+        if case .files(let files, _) = content {
+            complete.content = .files(files, resources: try files.compactMap { try state.resource($0.key) })
+            return complete
+        }
+        guard case .definitions(let definitions, let resources) = content, resources.isEmpty else { return self }
         var keys: [Key] = []
         for definition in definitions where !keys.contains(definition.resourceKey) {
             keys.append(definition.resourceKey)

@@ -1,4 +1,5 @@
 import BPMNModel
+import Records
 
 extension Execution {
     /// Creates an instance as a client asked.
@@ -27,6 +28,7 @@ extension Execution {
             variables: command.variables,
             starts: starts
         )
+        if !command.lastElementIDs.isEmpty { try terminate(try instance(key), after: command.lastElementIDs) }
         if !placements.isEmpty {
             var elements = try activeElements(of: key)
             for placement in placements { try place(placement, in: try instance(key), &elements) }
@@ -146,7 +148,8 @@ extension Execution {
         startElementID: String,
         variables: VariableDocument,
         correlationKey: String?,
-        origin: Key? = nil
+        origin: Key? = nil,
+        message: MessageRecord? = nil
     ) throws -> Key {
         let process = try process(definition)
         let start = try process.place(of: startElementID)
@@ -165,6 +168,12 @@ extension Execution {
             originKey: origin
         )
         let element = process.model.elements[start]
+        if let message, element.waitsForAll {
+            let root = try beginInstance(record, process: process, flows: 0)
+            try awaitOtherMessages(at: start, in: root, after: message)
+            if root.record.state == .activating { try activate(root) }
+            return key
+        }
         guard element.kind != .startEvent || !element.outputMappings.isEmpty else {
             try createInstance(record, process: process, variables: variables, starts: [start])
             return key
@@ -207,6 +216,27 @@ extension Execution {
         }
         try terminate(key)
         return .done
+    }
+
+    /// Gives a running root instance its business id, once.
+    func assignBusinessID(_ businessID: String, to key: Key) throws -> Answer {
+        let record = try changeable(key).record
+        if let parent = record.parentInstanceKey {
+            throw Rejection(
+                .invalidState,
+                "Expected a root process instance, but instance \(key) was called by instance \(parent); set the "
+                    + "business id on the call activity instead"
+            )
+        }
+        guard let known = record.businessID else {
+            try emit(BusinessIDAssigned(key: key, businessID: businessID))
+            return .done
+        }
+        if known.hasSameBytes(as: businessID) { return .done }
+        throw Rejection(
+            .invalidState,
+            "Expected a process instance without a business id, but instance \(key) has '\(known)', which is final"
+        )
     }
 
     /// Sets variables from outside. Who listens to changes of a user task is asked first.

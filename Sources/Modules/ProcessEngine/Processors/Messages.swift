@@ -174,7 +174,8 @@ extension Execution {
             of: subscription.definitionKey,
             startElementID: subscription.elementID,
             variables: message.variables,
-            correlationKey: correlationKey
+            correlationKey: correlationKey,
+            message: message
         )
         try noteCorrelation(of: message, to: subscription.elementID, in: instance, subscription: subscription.key)
         return instance
@@ -208,24 +209,20 @@ extension Execution {
     /// was published when the process was there to be started by it.
     func startNextBuffered(processID: String, tenantID: String, correlationKey: String) throws {
         guard let latest = try state.latestDefinition(processID: processID, tenantID: tenantID) else { return }
-        for subscription in try state.startSubscriptions(definitionKey: latest.key) {
-            let buffered = try state.messages(
-                name: subscription.messageName,
+        let candidates = try state.startSubscriptions(definitionKey: latest.key).flatMap { start in
+            let wanted = SubscriptionRecord(
+                messageName: start.messageName,
                 correlationKey: correlationKey,
-                tenantID: tenantID,
-                after: Key(0),
-                limit: environment.limits.subscriptionsPerMessage
+                processID: processID,
+                isInterrupting: true,
+                tenantID: tenantID
             )
-            for message in buffered
-            where message.key > subscription.key && message.expiresAt > now
-                && !message.isCorrelated(to: processID)
-            {
-                if try startInstance(subscription, with: message) != nil {
-                    try emit(MessageCorrelated(key: message.key, processID: processID))
-                    return
-                }
-            }
+            return try keptMessages(for: wanted, after: start.key).map { (start: start, message: $0) }
         }
+        guard let next = candidates.min(by: { $0.message.key < $1.message.key }),
+            try startInstance(next.start, with: next.message) != nil
+        else { return }
+        try emit(MessageCorrelated(key: next.message.key, processID: processID))
     }
 
     private func trigger(_ subscription: SubscriptionRecord, with message: MessageRecord) throws {
@@ -244,7 +241,12 @@ extension Execution {
             try emit(SubscriptionClosed(subscription.key))
             try subscription.hasEnded(in: self)
         }
-        try trigger(subscription.elementID, host: subscription.elementInstanceKey, variables: variables)
+        try trigger(
+            subscription.elementID,
+            host: subscription.elementInstanceKey,
+            variables: variables,
+            part: subscription.key
+        )
     }
 
     /// A new subscription takes the oldest buffered message that fits.
@@ -253,23 +255,38 @@ extension Execution {
             try !instance(subscription.processInstanceKey).isSuspended
         else { return }
         if hasMessagesElsewhere { return try tell(EngineGroups.instances, .subscription(subscription, isNew: true)) }
-        for message in try keptMessages(for: subscription) {
+        let messages = try keptMessages(for: subscription)
+        for message in messages {
             try emit(MessageCorrelated(key: message.key, processID: subscription.processID))
             try trigger(subscription, with: message)
             if subscription.isInterrupting { return }
         }
+        count(furtherSteps: messages.count)
+        if messages.count == environment.limits.subscriptionsPerMessage {
+            enqueue(.resume(event: MessageEvent.number, key))
+        }
     }
 
-    /// The messages that a new subscription may take, the oldest first.
-    func keptMessages(for subscription: SubscriptionRecord) throws -> [MessageRecord] {
-        let messages = try state.messages(
-            name: subscription.messageName,
-            correlationKey: subscription.correlationKey,
-            tenantID: subscription.tenantID,
-            after: Key(0),
-            limit: environment.limits.subscriptionsPerMessage
-        )
-        return messages.filter { $0.expiresAt > now && !$0.isCorrelated(to: subscription.processID) }
+    /// The messages that a new subscription may take, the oldest first: one if it interrupts, otherwise at most a page.
+    func keptMessages(for subscription: SubscriptionRecord, after first: Key = Key(0)) throws -> [MessageRecord] {
+        let limit = environment.limits.subscriptionsPerMessage
+        let wanted = subscription.isInterrupting ? 1 : limit
+        var found: [MessageRecord] = []
+        var last = first
+        // Messages that this process has had stay buffered for others, and must not hide the ones behind them.
+        for _ in 0..<Execution.subscriptionPages where found.count < wanted {
+            let page = try state.messages(
+                name: subscription.messageName,
+                correlationKey: subscription.correlationKey,
+                tenantID: subscription.tenantID,
+                after: last,
+                limit: limit
+            )
+            found += page.filter { $0.expiresAt > now && !$0.isCorrelated(to: subscription.processID) }
+            guard page.count == limit, let next = page.last else { break }
+            last = next.key
+        }
+        return Array(found.prefix(wanted))
     }
 
     func expireMessage(_ key: Key) throws {

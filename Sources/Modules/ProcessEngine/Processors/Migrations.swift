@@ -35,6 +35,7 @@ extension Execution {
             try migrate(record, from: instance, by: plan)
             try migrateCompensations(in: record.key, by: plan)
         }
+        try migrateInstructions(of: instance, by: plan)
         let former = instance.process.definition
         if let correlationKey = record.startCorrelationKey, !former.processID.hasSameBytes(as: definition.processID) {
             // Nothing of that process runs for the key any more.
@@ -74,17 +75,16 @@ extension Execution {
         if record.kind == .process, record.state == .activating {
             faults.add("process instance \(instance.key) to have begun, but it \(remedy(for: record))")
         }
-        for gateway in try state.complexGateways(scope: record.key) {
-            let id = instance.element(Int(gateway.gateway)).id
-            faults.add("gateway '\(id)' to wait for its start, but it still waits for what comes after that")
-        }
+        let activations = try state.complexGateways(scope: record.key)
         for waiting in try record.waitsForItsTurn ? state.takenFlows(scope: record.key) : [] {
             let element = instance.element(Int(waiting.gateway))
             plan.check(Int(waiting.gateway), as: element.loop == nil ? element.kind : .multiInstanceBody, &faults)
         }
         for gateway in record.waitsForItsTurn ? [] : instance.process.joiningGateways[index] ?? [] {
             let waiting = try state.takenFlows(scope: record.key, gateway: Int32(gateway))
-            if !waiting.isEmpty { plan.check(gateway: gateway, waiting, &faults) }
+            let used = activations.first { $0.gateway == Int32(gateway) }?.flows ?? []
+            let arrived = Set(waiting.map(\.flow) + used).sorted()
+            if !arrived.isEmpty { plan.check(gateway: gateway, arrived, &faults) }
         }
     }
 
@@ -158,6 +158,16 @@ extension Execution {
             }
         }
         if !flows.isEmpty { try emit(FlowsMigrated(scope: scope.key, flows: flows)) }
+        guard instance.process.synchronizingGateways[place] != nil else { return }
+        for var activation in try state.complexGateways(scope: scope.key) {
+            guard let gateway = plan.counterpart(ofElement: Int(activation.gateway)) else { continue }
+            activation.gateway = Int32(gateway)
+            activation.flows = activation.flows.compactMap { plan.counterpart(ofFlow: Int($0)) }.map { Int32($0) }
+            try emit(ComplexGatewayReset(activation.key))
+            try emit(ComplexGatewayActivated(activation))
+        }
+        // In the target, nothing may lead to a waiting gateway any more.
+        if scope.letsInsideGoOn, scope.kind != .multiInstanceBody { enqueue(.childEnded(scope: scope.key)) }
     }
 
     private func migrate(_ record: ElementInstanceRecord, from instance: InstanceContext, by plan: MigrationPlan) throws
@@ -178,7 +188,9 @@ extension Execution {
         guard record.state != .activating else { return }
         let active = try located(record.key)
         let known = plan.source.awaitedEvents(of: index, as: record.kind)
-        for kind in EventBehaviors.waiting { try kind.migrate(active, in: self) { plan.counterpart(of: $0) } }
+        for kind in EventBehaviors.waiting where !known.isEmpty {
+            try kind.migrate(active, in: self) { plan.counterpart(of: $0) }
+        }
         let kept = Set(known.compactMap { plan.counterpart(ofElement: $0) })
         let added = plan.target.awaitedEvents(of: place, as: record.kind).filter { event in
             // Where an event sub-process has taken over, no other one begins any more. What only waits to be left is

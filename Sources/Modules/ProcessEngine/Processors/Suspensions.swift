@@ -1,3 +1,4 @@
+import BPMNModel
 import Records
 
 extension InstanceContext {
@@ -6,10 +7,10 @@ extension InstanceContext {
 
 extension Execution {
     /// Has an instance stand still: nothing is activated, workers get no jobs, and what comes for it waits
-    /// (camunda8.md, section 2.17). What it called goes on.
+    /// (camunda8.md, section 2.17). What it called goes on, and signals pass it by, unless the options say otherwise.
     ///
     /// - Throws: also for an instance that is being terminated: whoever cancels what called it would wait for ever.
-    func suspend(_ key: Key) throws -> Answer {
+    func suspend(_ key: Key, includesCalled: Bool = false, keepsSignals: Bool = false) throws -> Answer {
         let instance = try changeable(key)
         if try state.elementInstance(key)?.state == .terminating {
             throw Rejection(
@@ -17,15 +18,48 @@ extension Execution {
                 "Expected a process instance that goes on, but process instance \(key) is being canceled"
             )
         }
-        for element in try activeElements(of: key).records {
+        let limits = environment.limits
+        var open = [instance]
+        var count = 0
+        while let next = open.popLast() {
+            let elements = try activeElements(of: next.key).records
+            count += elements.count
+            guard count <= limits.elementsPerChange else {
+                throw Rejection(
+                    .invalidArgument,
+                    "Expected at most \(limits.elementsPerChange) active element instances to suspend at once, but "
+                        + "process instance \(key) and those it called have more; use a batch operation"
+                )
+            }
+            if includesCalled { open += try calledInstances(of: elements) }
+            // One that was suspended on its own is resumed on its own.
+            if next.isSuspended { continue }
+            try beginSuspension(of: next, elements)
+            guard includesCalled || keepsSignals else { continue }
+            let signals = keepsSignals ? limits.keptSignals : 0
+            let record = SuspensionRecord(processInstanceKey: next.key, requestedKey: key, signalsLeft: signals)
+            try emit(SuspensionNoted(record))
+        }
+        return .done
+    }
+
+    /// The instances that these elements have called, except those that are ending.
+    private func calledInstances(of elements: [ElementInstanceRecord]) throws -> [InstanceContext] {
+        try elements.filter { $0.kind == .callActivity && $0.state == .activated }.compactMap(\.waitsFor)
+            .compactMap { try state.elementInstance($0) }
+            .filter { !$0.state.isFinal && $0.state != .terminating }
+            .map { try instance($0.key) }
+    }
+
+    private func beginSuspension(of instance: InstanceContext, _ elements: [ElementInstanceRecord]) throws {
+        for element in elements {
             guard let job = try state.awaitedJob(of: element), job.state == .activatable else { continue }
             try emit(JobHeld(key: job.key))
         }
-        try emit(InstanceSuspended(key: key, time: now))
+        try emit(InstanceSuspended(key: instance.key, time: now))
         var record = instance.record
         record.suspendedAt = now
         _ = try remember(record)
-        return .done
     }
 
     func resume(_ key: Key) throws -> Answer {
@@ -36,6 +70,9 @@ extension Execution {
             throw Rejection(.invalidState, "Expected a suspended process instance, but \(key) is not suspended")
         }
         try endSuspension(of: try instance(key))
+        for called in try state.rows(SuspensionRecord.self).scan(SuspensionRecord.requested, [.key(key)]) {
+            try endSuspension(of: try instance(called.processInstanceKey))
+        }
         return .done
     }
 
@@ -48,17 +85,22 @@ extension Execution {
         var record = instance.record
         record.suspendedAt = nil
         _ = try remember(record)
+        if try state.rows(SuspensionRecord.self).get(instance.key) != nil { try emit(SuspensionRemoved(instance.key)) }
+        // Keys only grow, so they tell in which order things came.
+        var arrivals: [(key: Key, step: Step)] = []
+        let latest = Key(Int64.max)
         for held in try state.heldInput(of: instance.key) {
             try emit(HeldInputTaken(held.key))
-            for step in held.steps { enqueue(step) }
+            for step in held.steps { arrivals.append((held.key, step)) }
             for timer in held.timers {
                 // What it was for may have ended all the same: by the end of what it called.
                 let host = try timer.elementInstanceKey.flatMap { try state.elementInstance($0) }
-                if let host, !host.state.isFinal { try emit(TimerScheduled(timer)) }
+                guard let host, !host.state.isFinal else { continue }
+                try emit(TimerScheduled(timer))
+                arrivals.append((held.key, .resume(event: TimerEvent.number, timer.key)))
             }
         }
-        for step in takeHeld(of: instance.key) { enqueue(step) }
-        try askHeldConditions(of: instance.key)
+        for step in takeHeld(of: instance.key) { arrivals.append((latest, step)) }
         for element in try activeElements(of: instance.key).records where !beforeEnd || element.state == .terminating {
             if let job = try state.awaitedJob(of: element), job.state == .held {
                 try emit(JobReleased(key: job.key))
@@ -66,9 +108,12 @@ extension Execution {
             }
             // Messages that came meanwhile are buffered.
             for subscription in try state.subscriptions(elementInstance: element.key) {
-                enqueue(.resume(event: MessageEvent.number, subscription.key))
+                let oldest = try keptMessages(for: subscription).first?.key ?? latest
+                arrivals.append((oldest, .resume(event: MessageEvent.number, subscription.key)))
             }
         }
+        for arrival in arrivals.sorted(by: { $0.key < $1.key }) { enqueue(arrival.step) }
+        try askHeldConditions(of: instance.key)
     }
 
     /// Keeps a timer whose time has come.

@@ -19,10 +19,16 @@ extension Execution {
             return
         }
         guard !host.instance.isSuspended else { return try hold(timer, of: host.instance) }
+        try fire(timer, at: host)
+    }
+
+    func fire(_ timer: TimerRecord, at host: ActiveElement) throws {
         let index = try host.instance.process.place(of: timer.elementID)
-        try emit(TimerRemoved(key: key, isTriggered: true))
-        if index != host.index, !host.model.elements[index].isInterrupting { try scheduleNext(timer) }
-        try trigger(index, host: host, variables: VariableDocument())
+        try emit(TimerRemoved(key: timer.key, isTriggered: true))
+        let repeats = index != host.index && !host.model.elements[index].isInterrupting
+        if repeats { try scheduleNext(timer) }
+        // A cycle has another key each time.
+        try trigger(index, host: host, variables: VariableDocument(), part: repeats ? Key(0) : timer.key)
     }
 
     /// Who pays for what a timer sets going.

@@ -4,7 +4,7 @@ extension Answer.Deployment: AnswerKind, PackedValue {
     package static let number: UInt8 = 1
 
     package var receipt: Receipt? {
-        .deployment(key, definitions: processes.map(\.definitionKey), transfer: nil)
+        .deployment(key, definitions: keys, transfer: nil)
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -18,6 +18,7 @@ extension Answer.Deployment: AnswerKind, PackedValue {
             writer.write(process.resourceName)
             writer.write(process.tenantID)
         }
+        writer.write(list: files)
     }
 
     package init(from reader: inout ByteReader) throws {
@@ -33,7 +34,8 @@ extension Answer.Deployment: AnswerKind, PackedValue {
                 tenantID: try reader.string()
             )
         }
-        self.init(key: key, tenantID: tenantID, processes: processes)
+        let files = try reader.list { try FileVersionRecord(from: &$0) }
+        self.init(key: key, tenantID: tenantID, processes: processes, files: files)
     }
 }
 

@@ -27,7 +27,7 @@ extension ByteReader {
 extension Transfer: PackedValue {
     package var heldBytes: Int {
         switch self {
-        case .definitions(_, let resources): resources.reduce(0) { $0 + $1.content.count }
+        case .definitions(_, let resources), .files(_, let resources): resources.reduce(0) { $0 + $1.content.count }
         case .message(_, _, let variables): variables.heldBytes
         case .signal(let signal): signal.variables.heldBytes
         case .deletion, .subscription, .subscriptionEnded, .messageTaken: 0
@@ -39,6 +39,10 @@ extension Transfer: PackedValue {
         case .definitions(let definitions, let resources):
             writer.write(UInt8(0))
             writer.write(list: definitions)
+            writer.write(list: resources)
+        case .files(let files, let resources):
+            writer.write(UInt8(60))
+            writer.write(list: files)
             writer.write(list: resources)
         case .deletion(let key, let time):
             writer.write(UInt8(1))
@@ -69,13 +73,18 @@ extension Transfer: PackedValue {
                 try reader.list { try DefinitionRecord(from: &$0) },
                 resources: try reader.list { try ResourceRecord(from: &$0) }
             )
+        case 60:
+            self = .files(
+                try reader.list { try FileVersionRecord(from: &$0) },
+                resources: try reader.list { try ResourceRecord(from: &$0) }
+            )
         case 1: self = .deletion(try reader.key(), at: try reader.groupTime())
         case 2: self = .subscription(try SubscriptionRecord(from: &reader), isNew: try reader.bool())
         case 3: self = .subscriptionEnded(try reader.key())
         case 4: self = .message(try reader.key(), for: try reader.key(), try reader.variables())
         case 5: self = .messageTaken(try reader.key(), by: try reader.optionalKey())
         case 6: self = .signal(try SignalRecord(from: &reader))
-        case let other: throw DecodingFailure("Expected a transfer of kind 0 to 6, but got \(other)")
+        case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }
     }
 }

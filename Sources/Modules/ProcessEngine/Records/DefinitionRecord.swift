@@ -121,10 +121,15 @@ extension RecordStore {
 
     /// The newest that was not deleted.
     private func newest(_ index: Index, _ prefix: [IndexValue]) throws -> DefinitionRecord? {
+        try last(index, prefix) { (definition: DefinitionRecord) in definition.deletedAt == nil }
+    }
+
+    /// The last row in the order of an index that passes a test. Usually that is the very last one.
+    func last<Row: Record>(_ index: Index, _ prefix: [IndexValue], where isWanted: (Row) -> Bool) throws -> Row? {
         var limit = 1
         while true {
-            let page = try rows(DefinitionRecord.self).scan(index, prefix, isReversed: true, limit: limit)
-            if let found = page.first(where: { $0.deletedAt == nil }) { return found }
+            let page = try rows(Row.self).scan(index, prefix, isReversed: true, limit: limit)
+            if let found = page.first(where: isWanted) { return found }
             guard page.count == limit else { return nil }
             limit *= 16
         }

@@ -5,7 +5,8 @@ package enum EngineRecords {
     package static let all: [any Record.Type] = [
         DefinitionRecord.self, ResourceRecord.self, StartSubscriptionRecord.self, ProcessInstanceRecord.self,
         ElementInstanceRecord.self, TakenFlowRecord.self, VariableRecord.self, JobRecord.self, UserTaskRecord.self,
-        UserTaskChangeRecord.self,
+        UserTaskChangeRecord.self, EventPartRecord.self, FileVersionRecord.self, RuntimeInstructionRecord.self,
+        SuspensionRecord.self,
         TimerRecord.self, SubscriptionRecord.self, MessageRecord.self, IncidentRecord.self, ContinuationRecord.self,
         OutboxRecord.self, GroupLinkRecord.self, SignalRecord.self,
         SignalSubscriptionRecord.self, ProcessLayoutRecord.self, ConditionSubscriptionRecord.self,
@@ -20,6 +21,6 @@ package enum EngineRecords {
     package static let views: [View] = [
         .processDefinition, .processInstance, .elementInstance, .job, .incident, .variable, .userTask,
         .signalSubscription, .messageSubscription, .correlatedSubscription, .conditionSubscription, .processLayout,
-        .batchOperation, .batchItem, .timer,
+        .batchOperation, .batchItem, .timer, .file, .fileContent,
     ]
 }

@@ -6,6 +6,7 @@ public enum IncidentType: String, SpelledWord, CaseIterable {
     case extractValue = "EXTRACT_VALUE_ERROR"
     case condition = "CONDITION_ERROR"
     case calledElement = "CALLED_ELEMENT_ERROR"
+    case resourceNotFound = "RESOURCE_NOT_FOUND"
     case jobNoRetries = "JOB_NO_RETRIES"
     case listenerNoRetries = "EXECUTION_LISTENER_NO_RETRIES"
     case taskListenerNoRetries = "TASK_LISTENER_NO_RETRIES"

@@ -48,6 +48,8 @@ extension OutboxRecord: Record {
 package enum Transfer: Hashable, Sendable {
     /// Definitions with their resource, to be kept by the target as well.
     case definitions([DefinitionRecord], resources: [ResourceRecord])
+    /// The other files of a deployment; they travel just before its definitions.
+    case files([FileVersionRecord], resources: [ResourceRecord])
     /// A definition was deleted.
     case deletion(Key, at: GroupTime)
     /// Somebody waits for a message; `isNew` says whether for one that is kept, too.

@@ -49,15 +49,15 @@ extension View {
         [
             ViewField("messageSubscriptionKey", .key),
             ViewField("messageName", .string),
-            ViewField("correlationKey", .string),
-            ViewField("processInstanceKey", .key),
-            ViewField("rootProcessInstanceKey", .key, from: .instance(), in: .item),
-            ViewField("elementInstanceKey", .key),
+            ViewField("correlationKey", .string, isNullable: true),
+            ViewField("processInstanceKey", .key, isNullable: true),
+            ViewField("rootProcessInstanceKey", .key, isNullable: true, from: .instance(), in: .item),
+            ViewField("elementInstanceKey", .key, isNullable: true),
             ViewField("elementId", .string),
             ViewField("processDefinitionId", .string),
-            ViewField("processDefinitionKey", .key, from: .instance()),
-            ViewField("processDefinitionName", .string, isNullable: true, from: .definition("name")),
-            ViewField("processDefinitionVersion", .integer, from: .definition("version")),
+            ViewField("processDefinitionKey", .key, from: .computed),
+            ViewField("processDefinitionName", .string, isNullable: true, from: .computed),
+            ViewField("processDefinitionVersion", .integer, from: .computed),
             ViewField(
                 "messageSubscriptionState",
                 .enumeration(["CREATED", "CORRELATED", "DELETED", "MIGRATED"]),
@@ -66,7 +66,7 @@ extension View {
             ViewField(
                 "messageSubscriptionType",
                 .enumeration(["PROCESS_EVENT", "START_EVENT"]),
-                from: .constant(.text("PROCESS_EVENT"))
+                from: .computed
             ),
             ViewField("lastUpdatedDate", .date, from: .computed),
             ViewField("businessId", .string, isNullable: true, from: .instance()),
