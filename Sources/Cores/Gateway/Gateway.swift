@@ -195,6 +195,9 @@ package struct MemberStatus: Hashable, Sendable {
     package var role: String
     /// The same by group, where a group knows it at all.
     package var roles: [GroupID: String] = [:]
+    /// What it is in the groups of instances that it has, where a placement table says which; `role` and `roles` are
+    /// then about group 0 alone. Nil where every member has every group.
+    package var replicas: [GroupID: String]?
     /// Whether this node is connected to it (true for itself).
     package var isConnected: Bool
     /// The groups it leads.
@@ -228,8 +231,11 @@ package struct MemberStatus: Hashable, Sendable {
 package protocol ClusterAdministration: Sendable {
     /// In the order of node ids.
     func members() async -> [MemberStatus]
-    /// Changes all groups, one after the other; asking again for what is done already is `done`.
+    /// Asking again for what is done already is `done`; a removal is `tooEarly` while replicas move off the node.
     func change(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome
+    func placement() async -> PlacementView
+    /// `done` says that the wish is in the placement table; `placement` shows how far it is carried out.
+    func changePlacement(_ change: PlacementChange, timeout: Duration) async -> RequestOutcome
     /// Says whose state of all groups that are in dispute is right.
     func chooseState(of node: UInt64, timeout: Duration) async -> RequestOutcome
     /// Hands the leadership of all groups to a voter; nil is whoever is furthest.

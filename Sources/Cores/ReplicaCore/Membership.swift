@@ -57,8 +57,7 @@ package struct Membership: Hashable, Sendable {
         for list in [
             configuration.voters, configuration.learners, configuration.votersOutgoing, configuration.learnersNext,
         ] {
-            writer.write(UInt64(list.count))
-            for node in list { writer.write(node.rawValue) }
+            writer.write(nodes: list)
         }
         writer.write(UInt64(addresses.count))
         for address in addresses {
@@ -92,7 +91,7 @@ package struct Membership: Hashable, Sendable {
         guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the members, but got more bytes") }
     }
 
-    private static func nodes(_ reader: inout ByteReader) throws -> [NodeID] {
+    static func nodes(_ reader: inout ByteReader) throws -> [NodeID] {
         let count = try count(&reader)
         var nodes: [NodeID] = []
         for _ in 0..<count { nodes.append(NodeID(try reader.unsigned())) }

@@ -50,6 +50,8 @@ struct ClusterParts: Sendable {
                 snapshots: snapshots,
                 blame: base.blame,
                 comparison: base.comparisonAnswers,
+                queries: PlacedQueries(base: base),
+                reports: base.reports,
                 clock: base.clock,
                 logger: logger
             ),

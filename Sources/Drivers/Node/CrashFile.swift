@@ -13,7 +13,7 @@ private nonisolated(unsafe) var crashPage: UnsafeMutableRawPointer?
 /// is right: a power cut is nobody's fault). Only a trap or a fault signal makes one count, never a kill, and only that
 /// of the thread it comes from: what happens in any other thread is not the fault of what this one executes.
 ///
-/// Layout, little endian: eight places of threads, then sixteen records, then what tells the layout. Each of them has
+/// Layout, little endian: a place for each group, then sixteen records, then what tells the layout. Each of them has
 /// 256 bytes: 0 faulted, 1 kind, 2 times, 3 length of the name, 4 group, 8 id, 16 thread, 24 name.
 final class CrashFile: @unchecked Sendable {
     // Places of threads are written by the thread each belongs to; records under `lock`.
@@ -29,12 +29,12 @@ final class CrashFile: @unchecked Sendable {
     }
 
     private static let stride = 256
-    fileprivate static let placeCount = 8
+    fileprivate static let placeCount = 33
     private static let recordCount = 16
     private static let markPosition = (placeCount + recordCount) * stride
-    private static let length = 8_192
+    private static let length = 16_384
     /// Another number for another layout; the counts of an earlier one are dropped.
-    private static let layoutMark: UInt64 = 0x5448_4C57_4352_0002
+    private static let layoutMark: UInt64 = 0x5448_4C57_4352_0003
 
     private let page: UnsafeMutableRawPointer
     private let lock = Mutex(())
@@ -198,7 +198,7 @@ final class CrashMarker: ExecutionMarker, Sendable {
     private let place: Int
 
     fileprivate init(_ file: CrashFile, group: GroupID) {
-        precondition(group.rawValue < CrashFile.placeCount, "a crash file has a place for each of the first groups")
+        precondition(group.rawValue < CrashFile.placeCount, "a crash file has a place for each group")
         self.file = file
         self.group = group
         place = Int(group.rawValue)

@@ -16,7 +16,8 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 /// identity         cluster, node and folder
 /// cluster          only in a cluster: see `ClusterSettings`
 /// peers            only in a cluster: see `PeerDirectories`
-/// groups           only for a server alone with several groups of instances: see `GroupCount`
+/// groups           only with several groups of instances: see `GroupCount`
+/// released-<group> for a replica that has moved away: see `ReleaseMark`
 /// lock             held by the running process
 /// crash            what was being executed, for the next start
 /// log/             the Raft log of all groups

@@ -23,6 +23,10 @@ struct GroupConnections: Sendable {
     var repair: @Sendable (GroupRunner, StateRepair) -> Void
     /// The cluster's feature level, as this node's replica of group 0 has it.
     var clusterLevel: @Sendable () -> FeatureLevel
+    /// A replica knows of another leader or of other members.
+    var sightChanged: @Sendable () -> Void
+    /// Takes the placement table from group 0.
+    var placement: KnownPlacement
     /// The node cannot go on.
     var fail: @Sendable (String) -> Void
 }

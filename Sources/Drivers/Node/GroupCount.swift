@@ -1,7 +1,8 @@
 import ProcessEngine
 
 /// How many groups of instances a node has. That is settled when its folder is made: for a cluster by `cluster init`,
-/// for a server alone by its first start. One group alone is not written down.
+/// for a server alone by its first start. One group alone is not written down. A member of a cluster also writes down
+/// how many there are once some were added.
 enum GroupCount {
     static let fileName = "groups"
 
@@ -16,13 +17,16 @@ enum GroupCount {
             guard let wanted, wanted != settled else { return settled }
             throw DataFolderError(
                 "Expected \(settled) as the number of groups, which the data folder '\(folder.path)' was made with, "
-                    + "but got \(wanted): it cannot be changed yet. Leave --groups out, or give another folder with "
-                    + "--data"
+                    + "but got \(wanted). Leave --groups out; a cluster gets more with 'thalweg cluster groups add'"
             )
         }
         let count = wanted ?? 1
-        if count > 1 { try DataFolder.writeDurably("\(count)\n", to: fileName, in: folder.path) }
+        if count > 1 { try keep(count, in: folder) }
         return count
+    }
+
+    static func keep(_ count: Int, in folder: DataFolder) throws {
+        try DataFolder.writeDurably("\(count)\n", to: fileName, in: folder.path)
     }
 
     static func check(_ count: Int) throws {
@@ -32,7 +36,7 @@ enum GroupCount {
     }
 
     /// Nil for a folder that was never used.
-    private static func read(_ folder: DataFolder) throws -> Int? {
+    static func read(_ folder: DataFolder) throws -> Int? {
         let path = "\(folder.path)/\(fileName)"
         guard let bytes = try DataFolder.readFile(path, limit: 64) else { return folder.hasLog ? 1 : nil }
         let text = String(decoding: bytes, as: UTF8.self)

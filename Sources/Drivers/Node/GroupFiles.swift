@@ -26,6 +26,14 @@ final class GroupFiles: Sendable {
     /// The log names other files of a group.
     func change(to source: SnapshotExchange.Source, group: GroupID) { state.withLock { $0.sources[group] = source } }
 
+    /// The node has no replica of the group any more.
+    func remove(_ group: GroupID) {
+        state.withLock { state in
+            state.sources[group] = nil
+            state.readers[group] = nil
+        }
+    }
+
     /// A group has got another state, and the history that belongs to it.
     func installed(_ source: SnapshotExchange.Source, group: GroupID) {
         damages.replaced(group: group)

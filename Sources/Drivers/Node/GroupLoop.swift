@@ -35,6 +35,8 @@ final class GroupLoop {
     private var archivedGeneration: UInt64 = 0
     /// When ended instances were given to the history last.
     private var lastGiven: WallTime = 0
+    /// As of which entry the placement table was read.
+    private var placementIndex = LogIndex.zero
 
     private var replica: Replica { host.replica }
 
@@ -211,9 +213,10 @@ final class GroupLoop {
 
     private func publish() {
         let (leader, members) = (replica.leader, replica.latestMembership.configuration)
-        if leader != known.leader || members != known.members {
+        let isNews = leader != known.leader || members != known.members
+        if isNews {
             known = (leader, members)
-            runner.requests.tell(.seen(leader: leader, members))
+            runner.see(own: GroupSight(leader: leader, members: members))
         }
         runner.view.withLock { snapshot in
             snapshot.isReady = replica.isReady && !host.isLogFull
@@ -245,6 +248,20 @@ final class GroupLoop {
             snapshot.featureLevel = replica.featureLevel
             snapshot.supportedLevel = replica.supportedLevel
             snapshot.levelHolders = replica.levelHolders
+        }
+        if runner.group == .cluster { publishPlacement() }
+        if isNews { connections.sightChanged() }
+    }
+
+    /// Only between batches does the state show nothing but what is committed.
+    private func publishPlacement() {
+        guard replica.appliedIndex != placementIndex, !replica.hasOpenBatch, replica.damage == nil else { return }
+        placementIndex = replica.appliedIndex
+        do {
+            if let layout = try files.state.clusterLayout() { try connections.placement.adopt(layout) }
+        } catch {
+            logger.error("the placement table cannot be read", metadata: ["error": "\(error)"])
+            if (error as? any StorageFailure)?.isDamage ?? false { runner.post(.damageFound("\(error)")) }
         }
     }
 

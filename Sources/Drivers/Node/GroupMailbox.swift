@@ -9,6 +9,8 @@ final class GroupMailbox: Sendable {
     private struct Inbox {
         var arrived = ReplicaInbox()
         var isStopping = false
+        /// Whether there is no replica to take anything.
+        var isClosed = false
         /// Whether somebody has something for the thread that is no input.
         var isWoken = false
     }
@@ -28,7 +30,7 @@ final class GroupMailbox: Sendable {
     func post(_ input: ReplicaInput) -> Bool {
         condition.lock()
         defer { condition.unlock() }
-        guard inbox.withLock({ $0.arrived.append(input) }) else { return false }
+        guard inbox.withLock({ !$0.isClosed && $0.arrived.append(input) }) else { return false }
         hasArrivals.store(true, ordering: .releasing)
         condition.signal()
         return true
@@ -42,6 +44,10 @@ final class GroupMailbox: Sendable {
         condition.signal()
         condition.unlock()
     }
+
+    /// Drops what has arrived, and all that comes until `open`.
+    func close() { inbox.withLock { $0 = Inbox(isClosed: true) } }
+    func open() { inbox.withLock { $0.isClosed = false } }
 
     /// From now on nothing is taken out.
     func stop() {

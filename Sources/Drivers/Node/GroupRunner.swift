@@ -19,6 +19,10 @@ final class GroupRunner: Sendable {
     /// What the group's leaders have let this node know.
     let signs = LeaderSigns()
     let view = Mutex(GroupView())
+    /// Nil without a replica, and for a group without instances.
+    let readers = Mutex<GroupReaders?>(nil)
+    /// What the replica knows, and what counts instead for a group that is served by other nodes.
+    private let sights = Mutex<(own: GroupSight, elsewhere: GroupSight?)>((GroupSight(), nil))
     /// The log is needed from here on for the history; all of it is free for a group without one.
     let historyIndex = Mutex<LogIndex>(.max)
     /// Another member's state that has arrived, for a group whose own is wrong.
@@ -46,6 +50,24 @@ final class GroupRunner: Sendable {
         mailbox = GroupMailbox(clock: clock)
         glances = GlanceDesk(mailbox: mailbox, clock: clock)
         requests = RequestDesk(node: node, group: group, mailbox: mailbox, link: link, clock: clock)
+    }
+
+    /// Whether a replica runs here.
+    var isHosted: Bool { isStarted.load(ordering: .relaxed) }
+    /// Whether requests go by what other nodes report, and queries to them.
+    var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
+    var sight: GroupSight { sights.withLock { $0.elsewhere ?? $0.own } }
+
+    func see(own sight: GroupSight) { see { $0.own = sight } }
+    func see(elsewhere sight: GroupSight?) { see { $0.elsewhere = sight } }
+
+    private func see(_ change: (inout (own: GroupSight, elsewhere: GroupSight?)) -> Void) {
+        sights.withLock { sights in
+            let before = sights.elsewhere ?? sights.own
+            change(&sights)
+            let after = sights.elsewhere ?? sights.own
+            if after != before { requests.tell(.seen(leader: after.leader, after.members)) }
+        }
     }
 
     /// How far this replica is behind, as far as this node knows.
@@ -141,6 +163,20 @@ final class GroupRunner: Sendable {
         thread.start()
         started.wait()
         try outcome.withLock { $0 }?.get()
+    }
+
+    func stopReaders() { readers.withLock { $0.take() }?.stop() }
+
+    /// Ends the replica of a node that goes on; requests are still taken, and another replica may be started.
+    func endReplica() {
+        mailbox.stop()
+        if isStarted.exchange(false, ordering: .relaxed) { finished.wait() }
+        mailbox.close()
+        view.withLock { $0 = GroupView(trouble: $0.trouble) }
+        dropFetchedState()
+        _ = ended.take(generation: .max)
+        see(own: GroupSight())
+        requests.tell(.leadershipEnded)
     }
 
     /// Ends the thread after what it is doing; waits for it.

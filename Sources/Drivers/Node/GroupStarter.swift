@@ -1,3 +1,4 @@
+import Glibc
 import Identifiers
 import InstalledModules
 import ProcessEngine
@@ -24,8 +25,36 @@ struct GroupStarter {
     var configuration: NodeConfiguration
     /// Who a new group begins with; nil for a node that joins.
     var members: Membership?
-    /// How many groups keep instances.
+    /// How many groups of instances the data folder was made with.
     var groupCount: Int
+
+    /// The groups that the node has replicas of when it starts. Removes what is left of those that it has released.
+    func groupsToStart() throws -> [GroupID] {
+        // A node that joins a cluster with several groups is given some of them later.
+        let first = members == nil && groupCount > 1 ? 0 : groupCount
+        let logged = try log.groups()
+        return try [.cluster]
+            + GroupCounts.groups(GroupCounts.limit).filter { group in
+                // Files of a group that the log has lost keep the node from starting.
+                guard logged.contains(group) else {
+                    return group.rawValue <= first || access("\(folder.path)/state/\(group)", F_OK) == 0
+                }
+                guard try ReleaseMark.isSet(log.status(of: group), in: folder) else { return true }
+                try removeFiles(of: group)
+                return false
+            }
+    }
+
+    func states(of group: GroupID, hasHistory: Bool) throws -> StateFolder {
+        try StateFolder(
+            path: "\(folder.path)/state",
+            historyPath: hasHistory ? "\(folder.path)/history" : nil,
+            group: group
+        )
+    }
+
+    /// Removes all generations of a group's state and history.
+    func removeFiles(of group: GroupID) throws { try states(of: group, hasHistory: true).removeAll(except: .max) }
 
     /// Opens what a group has, and begins its log if it is new.
     ///
@@ -35,11 +64,7 @@ struct GroupStarter {
         try makeLog(of: group, incarnation)
         let status = try log.status(of: group)
         let generation = status.stateGeneration
-        let states = try StateFolder(
-            path: "\(folder.path)/state",
-            historyPath: hasHistory ? "\(folder.path)/history" : nil,
-            group: group
-        )
+        let states = try states(of: group, hasHistory: hasHistory)
         try states.removeAll(except: generation)
         let source = SnapshotExchange.Source(
             folder: states,
@@ -61,7 +86,7 @@ struct GroupStarter {
         if opened.source.history != nil { runner.historyIndex.withLock { $0 = .zero } }
         // Nothing was ever applied: the state may not have been made before the last run ended.
         let isNew = generation == 0 && status.isEmpty && status.snapshot.index <= Founding.index
-        let founders = generation == 0 ? members : nil
+        let founders = generation == 0 ? self.founders(of: status) : nil
         let marker = crashFile.marker(group: runner.group)
         let raft = raftConfiguration(opened)
         let reader = { @Sendable [log] (members: Membership) in
@@ -73,7 +98,7 @@ struct GroupStarter {
             generation: generation,
             connections: connections,
             makeReplica: { [configuration, groupCount] in
-                let options = GroupStarter.stateOptions(groups: groupCount)
+                let options = GroupStarter.stateOptions(groups: max(groupCount, Int(opened.group.rawValue)))
                 let state = try states.open(generation, mayCreate: isNew, options: options)
                 if let founders {
                     try Founding.prepare(state, members: founders) { state in
@@ -104,6 +129,12 @@ struct GroupStarter {
                 return (replica, state)
             }
         )
+    }
+
+    /// Of a group that was added later the log says who began it; where they are, group 0 knows.
+    private func founders(of status: RaftLog.GroupStatus) -> Membership? {
+        if let members, status.group.rawValue <= groupCount { return members }
+        return status.snapshot.index == Founding.index ? Membership(configuration: status.snapshot.configuration) : nil
     }
 
     private func raftConfiguration(_ opened: OpenedGroup) -> RaftConfiguration {

@@ -51,3 +51,9 @@ struct GroupView {
     /// What is quarantined.
     var quarantines: [QuarantineRecord] = []
 }
+
+/// Who leads a group and who is in it, as far as this node knows: where its requests go.
+struct GroupSight: Equatable {
+    var leader: NodeID?
+    var members = ClusterConfiguration()
+}

@@ -12,6 +12,10 @@ struct NodeBase: Sendable {
     /// Nil for a node that is alone.
     let link: ClusterLink?
     let groups: NodeGroups
+    /// How many groups of instances the data folder was made with.
+    let formattedGroups: Int
+    /// Nil for a node that is alone.
+    let reports: ReportExchange?
     let log: any DurableLog
     let crashFile: CrashFile
     let blame: CrashBlame
@@ -27,13 +31,19 @@ struct NodeBase: Sendable {
         let node = NodeID(folder.identity.nodeID)
         let link = try settings.map { try ClusterLink($0, node: node, folder: folder, logger: logger) }
         let count = try GroupCount.settle(folder, settings, wanted: configuration.groups)
-        let groups = NodeGroups(count: count, node: node, link: link, clock: clock, logger: logger)
+        let placement = KnownPlacement(
+            founded: settings?.origin == .joiner && count > 1 ? nil : count,
+            visible: max(count, try GroupCount.read(folder) ?? 1)
+        )
+        let groups = NodeGroups(placement, node: node, link: link, clock: clock, logger: logger)
         let crashFile = try CrashFile(folder: folder)
         self.configuration = configuration
         self.folder = folder
         self.clock = clock
         self.link = link
         self.groups = groups
+        formattedGroups = count
+        reports = link.map { ReportExchange(groups: groups, link: $0, clock: clock) }
         self.crashFile = crashFile
         self.logger = logger
         blame = CrashBlame(file: crashFile) { groups.post($0, $1) }

@@ -8,35 +8,45 @@ import Synchronization
 struct NodeGroups: Sendable {
     /// Has the members, the definitions and whatever belongs to all.
     let cluster: GroupRunner
-    /// Have the instances; at least one.
-    let instances: [GroupRunner]
-    /// In the order of their numbers, which begin with 0 and leave none out.
-    let all: [GroupRunner]
+    /// One for every group that there may ever be, by number, so that finding one takes no lock. One without a replica
+    /// is a desk that passes requests on, and has no thread.
+    let possible: [GroupRunner]
+    let placement: KnownPlacement
 
-    /// - Parameters:
-    ///   - count: of the groups of instances.
-    ///   - link: nil for a node that is alone.
-    init(count: Int, node: NodeID, link: ClusterLink?, clock: NodeClock, logger: Logger) {
-        all = (0...UInt32(count)).map { number in
+    /// - Parameter link: nil for a node that is alone.
+    init(_ placement: KnownPlacement, node: NodeID, link: ClusterLink?, clock: NodeClock, logger: Logger) {
+        possible = (0...UInt32(GroupCounts.limit)).map { number in
             GroupRunner(group: GroupID(number), node: node, link: link, clock: clock, logger: logger)
         }
-        cluster = all[Int(EngineGroups.cluster.rawValue)]
-        instances = Array(all.dropFirst())
+        cluster = possible[Int(EngineGroups.cluster.rawValue)]
+        self.placement = placement
     }
 
+    /// The cluster's groups, on this node or not, in the order of their numbers, which begin with 0 and leave none out.
+    var all: [GroupRunner] { Array(possible[...placement.visibleCount]) }
+    /// Those of them that have the instances; at least one.
+    var instances: [GroupRunner] { Array(possible[1...placement.visibleCount]) }
+    /// Those of them that this node serves from a replica of its own.
+    var served: [GroupRunner] { all.filter { $0.isHosted && !$0.isElsewhere } }
+    /// All that a replica runs of, also one that is still coming or about to go.
+    var hosted: [GroupRunner] { possible.filter(\.isHosted) }
+
+    /// All that somebody may wait for.
+    var inUse: [GroupRunner] { possible.filter { $0.isHosted || $0.group.rawValue <= placement.visibleCount } }
+
     subscript(group: GroupID) -> GroupRunner? {
-        all.indices.contains(Int(group.rawValue)) ? all[Int(group.rawValue)] : nil
+        possible.indices.contains(Int(group.rawValue)) ? possible[Int(group.rawValue)] : nil
     }
 
     /// The cluster's feature level, as far as this node knows.
     var clusterLevel: FeatureLevel { cluster.view.withLock { $0.featureLevel } }
 
     /// Who leads a group, as far as this node knows.
-    func leader(of group: GroupID) -> NodeID? { self[group]?.view.withLock { $0.leader } }
+    func leader(of group: GroupID) -> NodeID? { self[group]?.sight.leader }
 
     /// Gives a replica of this node an input.
     func post(_ group: GroupID, _ input: ReplicaInput) { self[group]?.post(input) }
 
-    /// What is to be seen of each, in the order of their numbers.
-    var views: [(group: GroupID, view: GroupView)] { all.map { ($0.group, $0.view.withLock { $0 }) } }
+    /// What is to be seen of each that is served here, in the order of their numbers.
+    var views: [(group: GroupID, view: GroupView)] { served.map { ($0.group, $0.view.withLock { $0 }) } }
 }

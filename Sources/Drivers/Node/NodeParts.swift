@@ -7,6 +7,7 @@ import RaftCore
 import RaftLog
 import ReplicaCore
 import StateStore
+import Synchronization
 
 /// The parts of a running node, wired: each is whole when it is made, and knows those that were made before it.
 struct NodeParts: Sendable {
@@ -15,8 +16,8 @@ struct NodeParts: Sendable {
     /// Nil for a node that is alone.
     let cluster: ClusterParts?
     let ticker: RequestTicker
-    /// Of the groups of instances, in their order.
-    let readers: [GroupReaders]
+    /// Nil for a node that is alone.
+    private let placement: PlacementWatch?
     let timeWatch: TimeWatch
     let scan: FileScan
     private let hostWatch: HostWatch
@@ -26,8 +27,8 @@ struct NodeParts: Sendable {
     init(_ configuration: NodeConfiguration, logger: Logger) throws {
         let settings = try ClusterSettings.load(folder: configuration.dataFolder)
         let base = try NodeBase(configuration, settings, logger: logger)
-        let ticker = RequestTicker(runners: base.groups.all)
-        let undo = StartUndo(ticker, base.groups.all.reversed(), base.log)
+        let ticker = RequestTicker(runners: base.groups.inUse, reports: base.reports)
+        let undo = StartUndo(ticker, base.groups.possible.reversed(), base.log)
         try self.init(base, settings, ticker, undo)
         try begin(undo)
         undo.keep()
@@ -46,21 +47,24 @@ struct NodeParts: Sendable {
             crashFile: base.crashFile,
             configuration: base.configuration,
             members: Self.founders(settings, folder),
-            groupCount: groups.instances.count
+            groupCount: base.formattedGroups
         )
         // Before anything is executed: what is due already may be what ended the process.
         base.crashFile.watchSignals()
         base.blame.reportGuilty()
-        let opened = try groups.all.map {
+        let own = try starter.groupsToStart()
+        for runner in groups.possible where !own.contains(runner.group) { runner.mailbox.close() }
+        let runners = own.compactMap { groups[$0] }
+        let opened = try runners.map {
             try starter.open($0.group, hasHistory: $0.group != EngineGroups.cluster)
         }
         let sources = opened.map { ($0.group, $0.source) }
         let files = GroupFiles(Dictionary(uniqueKeysWithValues: sources), damages: base.damages)
-        let right = LeadershipRight(runners: groups.all, isClockKnown: settings == nil)
+        let right = LeadershipRight(runners: groups.possible, isClockKnown: settings == nil)
         let cluster = try settings.map { try ClusterParts($0, base, files, right) }
         let connections = Self.connections(base, cluster, right)
         ticker.start()
-        for (runner, group) in zip(groups.all, opened) {
+        for (runner, group) in zip(runners, opened) {
             try starter.start(runner, group, connections, cluster?.snapshots)
         }
         // From here on the log may hold promises.
@@ -69,15 +73,16 @@ struct NodeParts: Sendable {
         self.files = files
         self.cluster = cluster
         self.ticker = ticker
-        readers = try zip(groups.all, opened).filter { $1.source.history != nil }.map { runner, group in
-            let readers = try Self.openReaders(base, runner, group.source)
-            undo.add { readers.stop() }
-            files.attach(group: group.group, opened: group.source.generation) { readers.switchTo($0) }
-            return readers
+        placement = cluster.map {
+            PlacementWatch(base, keeper: ReplicaKeeper(base, starter, files, $0, connections, right))
+        }
+        for (runner, group) in zip(runners, opened) where group.source.history != nil {
+            try Self.attachReaders(base, runner, group.source, files)
+            undo.add { runner.stopReaders() }
         }
         base.queryThreads.start()
         undo.add { base.queryThreads.shutdownGracefully { _ in } }
-        (timeWatch, hostWatch) = Self.watches(base.configuration, folder, base.clock, groups.all, right, logger)
+        (timeWatch, hostWatch) = Self.watches(base.configuration, folder, base.clock, groups.possible, right, logger)
         let pace = FileScan.Pace(secondsBetweenPasses: base.configuration.scanInterval)
         scan = FileScan(log: base.log, sources: { files.all }, damages: base.damages, logger: logger, pace: pace)
     }
@@ -96,18 +101,20 @@ struct NodeParts: Sendable {
         }
         for runner in base.groups.instances { files.tellDamages(of: runner.group) }
         scan.start()
+        if let placement { Task { await placement.run() } }
     }
 
     /// Ends everything in order: no more commands, the batch in work, the history, the links, the files.
     func stop() async {
+        await placement?.stop()
         scan.stop()
         cluster?.health.stop()
         hostWatch.stop()
         ticker.stop()
         cluster?.repairer.stop()
-        for runner in base.groups.all.reversed() { runner.stop() }
+        for runner in base.groups.possible.reversed() { runner.stop() }
         await cluster?.link.stop()
-        for group in readers { group.stop() }
+        for runner in base.groups.possible { runner.stopReaders() }
         try? await base.queryThreads.shutdownGracefully()
         base.log.close()
     }
@@ -129,16 +136,19 @@ struct NodeParts: Sendable {
             tell: { cluster?.link.tell($2, of: $0, to: $1) },
             repair: { cluster?.repairer.begin($1, for: $0) },
             clusterLevel: { base.groups.clusterLevel },
+            sightChanged: { base.reports?.report() },
+            placement: base.groups.placement,
             fail: base.configuration.onFailure
         )
     }
 
     /// Opens the state and the history of a group of instances for those who read, and goes on with the history.
-    private static func openReaders(
+    static func attachReaders(
         _ base: NodeBase,
         _ runner: GroupRunner,
-        _ source: SnapshotExchange.Source
-    ) throws -> GroupReaders {
+        _ source: SnapshotExchange.Source,
+        _ files: GroupFiles
+    ) throws {
         guard let ended = source.history else { preconditionFailure("this group has a history") }
         let live = source.folder.file(of: source.generation)
         let pool = ReaderPool(live: live, history: ended, readers: 4, timeLimit: .seconds(10))
@@ -152,7 +162,9 @@ struct NodeParts: Sendable {
         )
         let retention = base.configuration.historyRetention
         try history.start(live: live, folder: ended, retention: retention, readers: pool)
-        return GroupReaders(pool: pool, history: history)
+        let readers = GroupReaders(pool: pool, history: history)
+        files.attach(group: runner.group, opened: source.generation) { readers.switchTo($0) }
+        runner.readers.withLock { $0 = readers }
     }
 
     /// What looks after the folder, its space and the time.

@@ -3,10 +3,15 @@
 final class RequestTicker: Sendable {
     private static let interval = 0.05
 
-    private let runners: [GroupRunner]
+    private let runners: @Sendable () -> [GroupRunner]
+    private let reports: ReportExchange?
     private let signal = StopSignal()
 
-    init(runners: [GroupRunner]) { self.runners = runners }
+    /// - Parameter runners: asked anew with every tick.
+    init(runners: @autoclosure @escaping @Sendable () -> [GroupRunner], reports: ReportExchange? = nil) {
+        self.runners = runners
+        self.reports = reports
+    }
 
     func start() { startThread("requests") { [self] in run() } }
 
@@ -14,7 +19,8 @@ final class RequestTicker: Sendable {
 
     private func run() {
         repeat {
-            for runner in runners { runner.tickRequests() }
+            for runner in runners() { runner.tickRequests() }
+            reports?.tick()
         } while signal.rest(seconds: RequestTicker.interval)
     }
 }

@@ -24,18 +24,7 @@ package final class ThalwegNode: Sendable {
         self.parts = parts
         self.logger = logger
         commands = NodeCommands(groups: base.groups)
-        queries = NodeQueries(
-            groups: zip(base.groups.instances, parts.readers).map { runner, readers in
-                GroupQueries(
-                    runner: runner,
-                    node: base.node,
-                    link: base.link,
-                    readers: readers.pool,
-                    threads: base.queryThreads,
-                    damages: base.damages
-                )
-            }
-        )
+        queries = NodeQueries(placed: PlacedQueries(base: base))
         status = NodeStatus(
             configuration: configuration,
             folder: base.folder,
@@ -45,7 +34,8 @@ package final class ThalwegNode: Sendable {
             link: base.link,
             damages: base.damages,
             scan: parts.scan,
-            timeWatch: parts.timeWatch
+            timeWatch: parts.timeWatch,
+            queries: queries.placed
         )
         administration = NodeAdministration(
             node: base.node,
@@ -125,7 +115,7 @@ package final class ThalwegNode: Sendable {
 
     /// Hands the groups that this node leads to others, and waits for that a little.
     package func handOver() async {
-        let leading = parts.base.groups.all.filter { $0.view.withLock { $0.isLeader } }
+        let leading = parts.base.groups.hosted.filter { $0.view.withLock { $0.isLeader } }
         // They go on if whoever waits here is cancelled: that is how a server ends when one of its services fails.
         let wishes = leading.map { runner in
             Task { await runner.requests.ask(.transferLeadership(to: nil), timeout: .seconds(2)) }

@@ -44,6 +44,10 @@ package enum ClientCommands {
             ClusterPromoteCommand.self,
             ClusterRemoveCommand.self,
             ClusterTransferLeaderCommand.self,
+            ClusterGroupsCommand.self,
+            ClusterPlanCommand.self,
+            ClusterPauseMovesCommand.self,
+            ClusterResumeMovesCommand.self,
             ClusterCompareCommand.self,
             ClusterChooseStateCommand.self,
         ]

@@ -56,6 +56,7 @@ package enum HTTPAPI {
             + InstanceViewRoutes.routes + ElementStatisticsRoutes.routes + WaitStateRoutes.routes
             + ExpressionRoutes.routes + BatchRoutes.routes
             + VariableRoutes.routes + UserTaskRoutes.routes + ClusterRoutes.routes + AdministrationRoutes.routes
+            + PlacementRoutes.routes
             + ComparisonRoutes.routes + QuarantineRoutes.routes + OperationRoutes.routes + UnsupportedRoutes.routes
             + ConsoleRoutes.routes
     }

@@ -94,10 +94,7 @@ struct NodeSimulationOptions: Sendable {
         self.compressesEvents = Self.isChosen(seed, by: 0x0DE5_0000_2517_0004)
         let isAlone = Self.isChosen(seed, by: 0x0DE5_0000_A10E_008C)
         if isAlone, !scenario.disabledFaults.contains(.alone) { self.beAlone() }
-        // With several groups a new node may be a member of some of them only: 206,155,041 shows it. Until that is
-        // mended, worlds that nobody has looked at have one group.
-        let mayHaveGroups = self.hasClusterGroup && (seed < 1_000 || seed == 206_155_041)
-        if mayHaveGroups, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
+        if self.hasClusterGroup, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
     }
 
     /// Whether a seed is of the eighth that a number chooses. This is drawn apart from all else, so that the other

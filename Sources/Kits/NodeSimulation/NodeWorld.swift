@@ -44,6 +44,7 @@ final class NodeWorld: SimulatedWorld {
     private(set) lazy var gateway = SimulatedGateway(self)
     private(set) lazy var clients = SimulatedClients(self)
     private(set) lazy var operators = SimulatedOperator(self)
+    private(set) lazy var placement = SimulatedPlacement(self)
 
     private init(_ options: NodeSimulationOptions) {
         self.options = options
@@ -98,6 +99,7 @@ final class NodeWorld: SimulatedWorld {
         for host in self.hosts { self.start(host) }
         self.planFault()
         self.clients.begin()
+        self.placement.begin()
         self.run(until: self.options.faultyTime) { false }
     }
 
@@ -116,6 +118,7 @@ final class NodeWorld: SimulatedWorld {
 
     private var hasConverged: Bool {
         guard self.clients.isAtRest else { return false }
+        if self.placement.isInUse, !self.operators.isIdle || !self.placement.isCarriedOut { return false }
         for number in self.groupNumbers {
             guard let leader = self.newestLeader(of: number), leader.replica.isReady,
                 let checker = self.checkers[number], checker.events.unfinishedCount == 0

@@ -8,7 +8,7 @@ import Simulation
 import StateStore
 
 /// Somebody who changes the members: adds nodes, removes them, and replaces those whose disk is lost. One task at a
-/// time, each step for all groups, tried until it is done.
+/// time, each step for all groups that do not follow by themselves, tried until it is done.
 final class SimulatedOperator {
     private static let mostVoters = 5
     /// Unlike those of any node.
@@ -27,9 +27,16 @@ final class SimulatedOperator {
 
     init(_ world: NodeWorld) { self.world = world }
 
+    private var groups: [GroupID] { self.world.placement.isInUse ? [.cluster] : self.world.groupNumbers }
+
+    func newRequest() -> RequestID {
+        self.lastRequest += 1
+        return .gateway(Self.requests, sequence: self.lastRequest)
+    }
+
     /// Begins a task unless one is under way.
     func begin(_ fault: FaultKind) {
-        guard self.steps.isEmpty, self.leaving == nil, self.failing == nil,
+        guard self.steps.isEmpty, self.leaving == nil, self.failing == nil, self.world.placement.isCarriedOut,
             let host = self.world.leaderHost(EngineGroups.instances),
             let group = host.group(EngineGroups.instances), !group.replica.configuration.isJoint
         else { return }
@@ -64,7 +71,7 @@ final class SimulatedOperator {
         victim.isGone = true
         self.world.end(victim)
         let fresh = self.join()
-        for group in self.world.groupNumbers {
+        for group in self.groups {
             self.steps += [
                 (group, .addLearner(fresh, address: "node-\(fresh):1")), (group, .promote(fresh)),
                 (group, .remove(victim.id)),
@@ -87,14 +94,14 @@ final class SimulatedOperator {
     /// lost, may be the only one who knows, and those that remain may need its vote: no operator may destroy it yet.
     /// And of three, one that is lost and one whose state is damaged leave no majority.
     private var isSettled: Bool {
-        if self.world.isAnyDamaged { return false }
+        if self.world.isAnyDamaged || !self.world.placement.isCarriedOut { return false }
         for group in self.world.groupNumbers {
             guard let leader = self.world.leaderHost(group)?.group(group), !leader.replica.configuration.isJoint else {
                 return false
             }
             for member in leader.replica.configuration.allMembers {
                 guard let state = self.world.host(member).group(group)?.state,
-                    state.durableAppliedIndex >= self.settled[group] ?? 0
+                    state.durableAppliedIndex >= self.world.placement.seen[group]?.index ?? self.settled[group] ?? 0
                 else { return false }
             }
         }
@@ -104,7 +111,7 @@ final class SimulatedOperator {
     private func changeMembers(_ voters: [NodeID]) {
         if voters.count < Self.mostVoters, self.world.random.next(below: 2) == 0 {
             let fresh = self.join()
-            for group in self.world.groupNumbers {
+            for group in self.groups {
                 self.steps += [(group, .addLearner(fresh, address: "node-\(fresh):1")), (group, .promote(fresh))]
             }
             return
@@ -112,14 +119,16 @@ final class SimulatedOperator {
         let old = voters[self.world.random.next(below: voters.count)]
         if self.world.random.next(below: 2) == 0 {
             let fresh = self.join()
-            for group in self.world.groupNumbers {
+            for group in self.groups {
                 self.steps += [
                     (group, .addLearner(fresh, address: "node-\(fresh):1")), (group, .replaceVoter(old, by: fresh)),
                 ]
             }
         } else {
             guard voters.count > 3 else { return }
-            for group in self.world.groupNumbers { self.steps.append((group, .remove(old))) }
+            for group in self.groups {
+                self.steps.append((group, .remove(old)))
+            }
         }
         self.leaving = self.world.host(old)
     }
@@ -152,8 +161,7 @@ final class SimulatedOperator {
         guard let host = self.world.leaderHost(number), host.pausedUntil <= self.world.now,
             let group = host.group(number)
         else { return self.advance() }
-        self.lastRequest += 1
-        let id = RequestID.gateway(Self.requests, sequence: self.lastRequest)
+        let id = self.newRequest()
         self.request = id
         self.world.step(host, group, [.changeMembers(id, change)])
         // Nobody answers for a node that ends or is cut off.

@@ -11,7 +11,7 @@ extension Module {
         answers: [
             Answer.Deployment.self, Answer.InstanceCreated.self, Answer.JobsActivated.self,
             Answer.MessageCorrelated.self, Answer.ResultLost.self, Answer.Evaluation.self,
-            Answer.ConditionsEvaluated.self, Answer.ChangeForecast.self,
+            Answer.ConditionsEvaluated.self, Answer.ChangeForecast.self, Answer.Redirection.self,
         ],
         metrics: EngineCounters.all
     )

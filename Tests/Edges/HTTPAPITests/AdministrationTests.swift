@@ -35,6 +35,27 @@ import Testing
         #expect(gateway.wishes == [.moveClock(1_800_000_000_000)])
     }
 
+    @Test func `changes of the placement are passed on, and malformed ones are not`() async throws {
+        let requests = [
+            ("groups", #"{"total":6}"#, 204), ("groups", #"{"total":33}"#, 400),
+            ("move", #"{"group":2,"from":1,"to":4}"#, 204), ("move", #"{"group":0,"from":1,"to":4}"#, 400),
+            ("drain", #"{"nodeId":4,"isDraining":false}"#, 204), ("drain", "{}", 400),
+            ("balance", #"{"replicationFactor":5}"#, 204), ("pause", "{}", 204),
+        ]
+        let gateway = ScriptedGateway()
+        try await withAPI(gateway) { client async throws in
+            for (path, body, status) in requests {
+                let reply = try await client.send("POST", "/thalweg/v1/cluster/placement/\(path)", body)
+                #expect(reply.status == status, "\(path) \(body)")
+            }
+        }
+        let changes: [PlacementChange] = [
+            .grow(total: 6), .move(2, from: NodeID(1), to: NodeID(4)), .drain(NodeID(4), isOn: false),
+            .balance(replicationFactor: 5, replaceAfterMilliseconds: nil), .pause(isOn: true),
+        ]
+        #expect(gateway.wishes == changes.map { .place($0) })
+    }
+
     @Test func `members are listed with all that is known of them`() async throws {
         let script = ScriptedGateway.Script(members: Array(Self.trio.prefix(2)))
         try await withAPI(ScriptedGateway(script)) { client async throws in

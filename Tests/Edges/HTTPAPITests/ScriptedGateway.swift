@@ -42,6 +42,7 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
     /// What an operator asked for.
     enum Wish: Equatable {
         case change(ClusterChange)
+        case place(PlacementChange)
         case transfer(UInt64?)
         case choose(UInt64)
         case compare([UInt64], rows: Int, Duration)
@@ -130,6 +131,12 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
 
     func change(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome {
         self.wished(.change(change))
+    }
+
+    func placement() async -> PlacementView { PlacementView() }
+
+    func changePlacement(_ change: PlacementChange, timeout: Duration) async -> RequestOutcome {
+        self.wished(.place(change))
     }
 
     func chooseState(of node: UInt64, timeout: Duration) async -> RequestOutcome {

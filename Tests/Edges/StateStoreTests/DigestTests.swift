@@ -450,6 +450,7 @@ private func fillForGroups(_ state: SQLiteState) throws {
         )
     )
     try state.insert(GroupPlacementRecord(group: 3, state: .draining))
+    try state.insert(ClusterLayoutRecord(version: 7, counts: GroupCounts(founded: 3), content: [1, 2]))
 }
 
 /// Random entries that touch only instances which have not ended, as an engine's do.

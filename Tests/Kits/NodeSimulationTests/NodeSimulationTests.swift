@@ -44,7 +44,7 @@ import Testing
     }
 
     /// Seeds with three groups of instances, one of them with a server that is alone.
-    static let severalGroups: [UInt64] = [46, 75, 97, 143, 163]
+    static let severalGroups: [UInt64] = [46, 75, 97, 143, 163, 206_155_041]
 
     @Test(arguments: Self.severalGroups)
     func `several groups have the same definitions and all instances between them`(seed: UInt64) {

@@ -245,9 +245,11 @@ enum CodingSamples {
         timers: [timer]
     )
 
+    private static let layout = ClusterLayoutRecord(version: 7, counts: GroupCounts(founded: 3), content: [1, 2])
+
     static let answers: [Answer] = [
         .deployed(.init(key: key, tenantID: "t", processes: [], files: [file])),
-        .done, .content(Answer.Evaluation(value: [0x31], warnings: [text])),
+        .done, .content(Answer.Evaluation(value: [0x31], warnings: [text])), .content(Answer.Redirection(to: 4)),
         .deployed(
             .init(
                 key: key,
@@ -553,6 +555,7 @@ enum CodingSamples {
         ("transferReceived", TransferReceived(sourceGroup: 0, sequence: 3)),
         ("quarantined", Quarantined(quarantine)),
         ("quarantineLifted", QuarantineLifted(subject: "instance:5")),
+        ("layoutChanged", LayoutChanged(layout)),
         ("featureLevelRaised", FeatureLevelRaised(level: FeatureLevel(2))),
         ("definitionDeleted", DefinitionDeleted(key: key, time: 5)),
         ("instanceSuspended", InstanceSuspended(key: key, time: 4)), ("instanceResumed", InstanceResumed(key: key)),
@@ -693,7 +696,7 @@ enum CodingSamples {
         .migrateInstance(key, to: other, [.init("a", to: "b"), .init("", to: "")]),
         .createBatchOperation(.init(.modify, definitionKey: key, mappings: [.init("a", to: "b")])),
         .addBatchItems(.init(to: key, position: 3, [batchItem], isLast: true)), .controlBatchOperation(key, .cancel),
-        .deleteInstance(key), .rehearse(.init(key, modification)),
+        .deleteInstance(key), .changeLayout(layout), .rehearse(.init(key, modification)),
         .rehearse(.init(key, .init(.migrate, definitionKey: other, mappings: [.init("a", to: "b")]))),
     ]
 

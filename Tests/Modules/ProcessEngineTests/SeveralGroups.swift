@@ -12,12 +12,13 @@ final class SeveralGroups {
     private(set) var now: GroupTime = 1_800_000_000_000
     private var requestCount = 0
 
-    init(_ count: Int) throws {
+    /// - Parameter founded: how many of them the cluster knows at first; nil for all.
+    init(_ count: Int, founded: Int? = nil) throws {
         let environment = EngineEnvironment(modelReader: TestModelReader())
         groups = try (0...UInt32(count)).map { try EngineGroup(GroupID($0), environment: environment) }
         for group in groups {
             try group.state.begin()
-            try group.state.foundInstanceGroups(count, in: group.number)
+            try group.state.foundInstanceGroups(founded ?? count, in: group.number)
             try group.state.commit(group.state.position)
         }
     }

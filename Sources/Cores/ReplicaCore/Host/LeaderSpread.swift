@@ -12,6 +12,8 @@ package struct LeaderSpread: Sendable {
         package var commitIndex: LogIndex
         /// How far the others are.
         package var matches: [NodeID: LogIndex]
+        /// Who should lead it by the placement table; nil lets the voters take turns.
+        package var preferred: NodeID?
 
         package init(
             _ group: GroupID,
@@ -61,7 +63,8 @@ package struct LeaderSpread: Sendable {
         for group in present where since[group] == nil { since[group] = now }
         guard lastStep == .min || now - lastStep >= Self.settling else { return nil }
         for group in led.sorted(by: { $0.group < $1.group }) {
-            guard let wanted = Self.leader(of: group.group, among: group.members), wanted != node else {
+            guard let wanted = group.preferred ?? Self.leader(of: group.group, among: group.members), wanted != node
+            else {
                 attempts[group.group] = nil
                 continue
             }

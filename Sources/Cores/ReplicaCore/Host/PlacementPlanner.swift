@@ -11,6 +11,8 @@ package struct PlacementPlanner: Sendable {
         package var site: String
         /// Whether it keeps replicas: one that is away for long, or is to be removed, does not.
         package var isStaying: Bool
+        /// Whether it can be given another replica now.
+        package var takesReplicas = true
 
         package init(_ id: NodeID, site: String = "", isStaying: Bool = true) {
             self.id = id
@@ -25,6 +27,10 @@ package struct PlacementPlanner: Sendable {
         package var learners: [NodeID]
         /// Learners that lack nothing to speak of.
         package var ready: Set<NodeID>
+        /// It is mended, but not moved for the sake of balance.
+        package var isPinned = false
+        /// It cannot be changed now, and only counts as load.
+        package var isStuck = false
 
         package init(_ id: GroupID, voters: [NodeID], learners: [NodeID] = [], ready: Set<NodeID> = []) {
             self.id = id
@@ -56,7 +62,7 @@ package struct PlacementPlanner: Sendable {
     /// - Returns: nil while a learner catches up, and when nothing is to be done.
     package func nextMove(nodes: [Node], groups: [Group]) -> Move? {
         let survey = Survey(nodes: nodes, groups: groups)
-        let groups = groups.sorted { $0.id < $1.id }
+        let groups = groups.filter { !$0.isStuck }.sorted { $0.id < $1.id }
         // What was begun is ended first: never two groups at the same time.
         if let group = groups.first(where: { !$0.learners.isEmpty }) { return goOn(group, survey) }
         for group in groups {
@@ -104,7 +110,7 @@ package struct PlacementPlanner: Sendable {
     // MARK: What could be better
 
     private func improve(_ groups: [Group], _ survey: Survey) -> Move? {
-        for group in groups where group.voters.count == factor {
+        for group in groups where group.voters.count == factor && !group.isPinned {
             let present = survey.rank(of: group)
             var best: (node: NodeID, rank: Survey.Rank)?
             for node in survey.places(for: group) {
@@ -148,7 +154,7 @@ private struct Survey {
 
     /// Nodes that may get a replica of the group, in a fixed order.
     func places(for group: PlacementPlanner.Group) -> [NodeID] {
-        nodes.values.filter { $0.isStaying && !group.members.contains($0.id) }.map(\.id).sorted()
+        nodes.values.filter { $0.isStaying && $0.takesReplicas && !group.members.contains($0.id) }.map(\.id).sorted()
     }
 
     /// The best of them for one more replica, whichever goes.

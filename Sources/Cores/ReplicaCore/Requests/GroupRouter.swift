@@ -14,7 +14,8 @@ package struct GroupRouter: Sendable {
     }
 
     /// Those with instances, in the order of their numbers.
-    private let groups: [GroupID]
+    private var groups: [GroupID]
+    private var counts: GroupCounts
     /// How much each has to do for this node.
     private var open: [Int]
     /// With whom the next search for a group begins.
@@ -25,6 +26,15 @@ package struct GroupRouter: Sendable {
         precondition(!groups.isEmpty, "Expected at least one group of instances")
         self.groups = groups
         self.open = groups.map { _ in 0 }
+        self.counts = GroupCounts(founded: groups.count)
+    }
+
+    /// Goes by other counts from now on; groups never become fewer.
+    package mutating func follow(_ counts: GroupCounts) {
+        self.counts = counts
+        guard counts.visible > groups.count else { return }
+        open += repeatElement(0, count: counts.visible - groups.count)
+        groups = GroupCounts.groups(counts.visible)
     }
 
     /// - Parameters:
@@ -36,10 +46,10 @@ package struct GroupRouter: Sendable {
         case .keeper(let subject): return .to(keeper(of: subject))
         case .anywhere:
             guard groups.count > 1 else { return .to(groups[0]) }
-            if let key { return .to(group(ofName: key)) }
+            if let key { return .to(counts.firstHome(ofKey: key)) }
             return .spread(leastBusy(hasLeader))
         case .inTurn:
-            if let key { return .to(group(ofName: key)) }
+            if let key { return .to(counts.firstHome(ofKey: key)) }
             turn = (turn + 1) % groups.count
             let order = groups[turn...] + groups[..<turn]
             let served = order.filter(hasLeader)
@@ -59,11 +69,6 @@ package struct GroupRouter: Sendable {
     /// The group that keeps what has this key; the first one for keys that no group has given out.
     package func keeper(of key: Key) -> GroupID { key.group.flatMap { groups.contains($0) ? $0 : nil } ?? groups[0] }
 
-    /// The same for the same name, as long as there are the same groups.
-    private func group(ofName name: String) -> GroupID {
-        groups[Int(StableHash.of(Array(name.utf8)).magnitude % UInt64(groups.count))]
-    }
-
     /// What was spread to a group is over.
     package mutating func end(in group: GroupID) {
         if let index = groups.firstIndex(of: group) { open[index] -= 1 }
@@ -75,6 +80,7 @@ package struct GroupRouter: Sendable {
         var first: Int?
         for offset in groups.indices {
             let index = (turn + offset) % groups.count
+            guard index < counts.serving else { continue }
             if first.map({ open[index] < open[$0] }) ?? true { first = index }
             guard best.map({ open[index] < open[$0] }) ?? true, hasLeader(groups[index]) else { continue }
             best = index

@@ -1,5 +1,5 @@
-/// How a filter compares.
-package enum ComparisonOperator: Hashable, Sendable {
+/// How a filter compares. The numbers travel between nodes: new ones come last.
+package enum ComparisonOperator: UInt8, Hashable, Sendable {
     case equal
     case notEqual
     case less

@@ -63,8 +63,9 @@ final class ClusterLink: Sendable {
 
     // MARK: Addresses
 
+    /// - Parameter membership: nil for a group that this node has no replica of any more.
     /// - Returns: whether who refused this node for its identity is no member any more, and nobody else does.
-    func membersChanged(_ group: GroupID, _ membership: Membership) -> Bool {
+    func membersChanged(_ group: GroupID, _ membership: Membership?) -> Bool {
         let members = addresses.withLock { known -> Set<NodeID>? in
             known.groups[group] = membership
             let all = known.groups.values.map { Set($0.configuration.allMembers) }

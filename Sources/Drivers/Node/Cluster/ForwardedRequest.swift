@@ -24,6 +24,10 @@ enum ForwardedRequest: Hashable, Sendable {
     case stateReported(group: GroupID, StateReport)
     /// The sender compares states; answered with a `ComparisonAnswer`.
     case compareState(group: GroupID, session: UInt64, ComparisonQuestion)
+    /// Which groups the sender leads; not answered with a result.
+    case nodeReported(NodeReport)
+    /// The sender has no replica of the group; answered by `PlacedQueries`.
+    case query(group: GroupID, GroupQuery, isStale: Bool)
 
     static let version: UInt8 = 2
 
@@ -73,6 +77,15 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(group)
             writer.write(session)
             question.write(to: &writer)
+        case .nodeReported(let report):
+            writer.write(UInt8(10))
+            writer.write(GroupID.cluster)
+            report.write(to: &writer)
+        case .query(let group, let query, let isStale):
+            writer.write(UInt8(11))
+            writer.write(group)
+            query.write(to: &writer)
+            writer.write(isStale)
         }
         return writer.bytes
     }
@@ -163,7 +176,9 @@ enum ForwardedRequest: Hashable, Sendable {
                 session: try reader.unsigned(),
                 try ComparisonQuestion(from: &reader)
             )
-        default: throw DecodingFailure("Expected a request of kind 0 to 9, but got \(kind)")
+        case 10: self = .nodeReported(try NodeReport(from: &reader))
+        case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
+        default: throw DecodingFailure("Expected a request of kind 0 to 11, but got \(kind)")
         }
         guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the request, but got more bytes") }
     }

@@ -43,15 +43,20 @@ final class HealthWatch: Sendable {
     }
 
     private func spreadLeaders() async {
+        // Who should lead changes with every move.
+        guard let survey = groups.survey, survey.isCurrent, survey.movesUnderWay.isEmpty else { return }
+        let leaders = survey.table.leaders
         let led = groups.instances.compactMap { runner -> LeaderSpread.Led? in
             let view = runner.view.withLock { $0 }
             guard view.isLeader, view.isReady else { return nil }
-            return LeaderSpread.Led(
+            var led = LeaderSpread.Led(
                 runner.group,
                 members: view.membership.configuration,
                 commitIndex: view.commitIndex,
                 matches: Dictionary(view.peers.map { ($0.id, $0.match) }) { $1 }
             )
+            led.preferred = leaders[runner.group]
+            return led
         }
         let step = spread.withLock { [link, clock] in $0.next(led, reach: link.reach, now: clock.now) }
         guard let step, let runner = groups[step.group] else { return }

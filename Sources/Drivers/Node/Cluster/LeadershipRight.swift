@@ -17,9 +17,14 @@ final class LeadershipRight: Sendable {
     var isClockKnown: Bool { right.withLock { $0.isClockKnown } }
 
     func set(_ objection: RightToLead.Objection, isRaised: Bool) {
-        guard let mayLead = right.withLock({ $0.set(objection, isRaised: isRaised) }) else { return }
-        for runner in runners { runner.post(.mayLead(mayLead)) }
+        right.withLock { right in
+            guard let mayLead = right.set(objection, isRaised: isRaised) else { return }
+            for runner in runners { runner.post(.mayLead(mayLead)) }
+        }
     }
+
+    /// Tells a replica that starts later than the node.
+    func remind(_ runner: GroupRunner) { right.withLock { _ = runner.post(.mayLead($0.mayLead)) } }
 
     /// - Parameter offsets: how far each peer's clock is ahead of this node's, in milliseconds.
     /// - Returns: what has changed.

@@ -1,4 +1,5 @@
 import ClusterTransport
+import Gateway
 import Identifiers
 import Logging
 import Outcomes
@@ -13,6 +14,8 @@ struct PeerRequests: Sendable {
     let snapshots: SnapshotExchange
     let blame: CrashBlame
     let comparison: ComparisonAnswers
+    let queries: PlacedQueries
+    let reports: ReportExchange?
     let clock: NodeClock
     let logger: Logger
 
@@ -37,7 +40,7 @@ struct PeerRequests: Sendable {
         }
         switch request {
         case .errand(let group, let errand):
-            guard let runner = groups[group] else { return incoming.refuse() }
+            guard let runner = groups[group], runner.isHosted else { return incoming.refuse() }
             runner.requests.receive(errand, from: incoming)
         case .schedule(let group, let command):
             groups.post(group, .scheduled(command))
@@ -52,6 +55,12 @@ struct PeerRequests: Sendable {
         case .stateReported(let group, let report):
             groups.post(group, .stateReported(incoming.peer, report))
             incoming.reply(ForwardedAnswer.encode(.done))
+        case .nodeReported(let report):
+            reports?.heard(report, from: incoming.peer)
+            incoming.reply(ForwardedAnswer.encode(.done))
+        case .query(let group, let query, let isStale):
+            guard let runner = groups[group] else { return incoming.refuse() }
+            Task { incoming.reply(await queries.answer(query, in: runner, isStale ? .stale : .linearizable)) }
         case .compareState(let group, let session, let question):
             Task { incoming.reply(ForwardedComparison.encode(await comparison.answer(question, group, session))) }
         }

@@ -52,7 +52,8 @@ final class PeerTraffic: TransportHandler {
 
     func peerRefused(_ peer: NodeID) {
         logger.notice("a node's process is gone", metadata: ["node": "\(peer)"])
-        for runner in groups.all { runner.post(.peerDied(peer, random: .random(in: 0 ... .max))) }
+        requests.reports?.died(peer)
+        for runner in groups.hosted { runner.post(.peerDied(peer, random: .random(in: 0 ... .max))) }
     }
 
     func peerChanged(_ peer: NodeID, isConnected: Bool) {
@@ -71,7 +72,7 @@ final class PeerTraffic: TransportHandler {
     }
 
     func unreachable(_ peer: NodeID) {
-        for runner in groups.all { runner.post(.unreachable(peer)) }
+        for runner in groups.hosted { runner.post(.unreachable(peer)) }
     }
 
     func identityRefused(by peer: NodeID, reason: String, isFinal: Bool) {

@@ -84,6 +84,16 @@ final class SnapshotExchange: SnapshotInstalling {
         if let runner = groups[group] { receiver.turned(runner) }
     }
 
+    /// The node has no replica of the group any more, and removes its files.
+    func forget(_ group: GroupID) {
+        receiver.forget(group)
+        state.withLock { state in
+            state[group]?.departure.replaced()
+            state[group]?.made = [:]
+            state[group]?.prepared = nil
+        }
+    }
+
     // MARK: Making and serving
 
     /// A snapshot to offer to a follower; nil while it is being made.

@@ -95,6 +95,8 @@ final class SnapshotReceiver: Sendable {
         if case .decline(let leader)? = action { Task { [decline] in await decline(group, leader) } }
     }
 
+    func forget(_ group: GroupID) { groups.withLock { $0[group] = nil } }
+
     // MARK: What follows
 
     private func decide(for runner: GroupRunner, _ body: (inout SnapshotArrival) -> SnapshotArrival.Action?) {

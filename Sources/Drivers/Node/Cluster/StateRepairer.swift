@@ -31,6 +31,7 @@ final class StateRepairer: Sendable {
         tasks.withLock { $0.updateValue(task, forKey: runner.group) }?.cancel()
     }
 
+    func stop(_ group: GroupID) { tasks.withLock { $0.removeValue(forKey: group) }?.cancel() }
     func stop() { for task in tasks.withLock({ Array($0.values) }) { task.cancel() } }
 
     private func run(_ repair: StateRepair, _ runner: GroupRunner) async {

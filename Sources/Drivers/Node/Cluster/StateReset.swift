@@ -35,8 +35,6 @@ package struct StateReset {
         var folder: StateFolder
         var manifest: SnapshotManifest
         var leader: NodeID
-
-        var generation: UInt64 { status.stateGeneration + 1 }
     }
 
     private let settings: ClusterSettings
@@ -105,13 +103,14 @@ package struct StateReset {
         var results: [Result] = []
         var writes: [LogWrite] = []
         for group in try log.groups() {
-            if scope == .lostEntries, (try? log.verify(group)) != nil {
+            let status = try log.status(of: group)
+            if try scope == .lostEntries || ReleaseMark.isSet(status, in: folder), (try? log.verify(group)) != nil {
                 // Changes nothing, but lets the log drop its older segments.
-                writes.append(LogWrite(group: group, incarnation: try log.status(of: group).incarnation))
+                writes.append(LogWrite(group: group, incarnation: status.incarnation))
                 continue
             }
             let plan = try await fetch(group)
-            writes.append(try install(plan))
+            writes.append(try Self.install(plan.manifest, in: plan.folder, over: plan.status))
             results.append(
                 Result(
                     group: plan.manifest.group,
@@ -172,21 +171,28 @@ package struct StateReset {
 
     // MARK: Installing
 
-    /// - Returns: the write that makes the new state current.
-    private func install(_ plan: Plan) throws -> LogWrite {
+    /// Puts what has arrived in place, for a replica that does not run.
+    ///
+    /// - Returns: the write that makes it the current state.
+    static func install(
+        _ manifest: SnapshotManifest,
+        in folder: StateFolder,
+        over status: RaftLog.GroupStatus
+    ) throws -> LogWrite {
+        let generation = status.stateGeneration + 1
         try SnapshotInstaller.install(
-            plan.manifest,
-            from: "\(plan.folder.path)/incoming",
-            as: plan.generation,
-            current: plan.status.stateGeneration,
-            in: plan.folder,
+            manifest,
+            from: "\(folder.path)/incoming",
+            as: generation,
+            current: status.stateGeneration,
+            in: folder,
             options: GroupStarter.stateOptions
         )
         return LogWrite(
-            group: plan.status.group,
-            incarnation: plan.status.incarnation,
-            snapshot: try SnapshotExchange.metadata(of: plan.manifest),
-            stateGeneration: plan.generation
+            group: status.group,
+            incarnation: status.incarnation,
+            snapshot: try SnapshotExchange.metadata(of: manifest),
+            stateGeneration: generation
         )
     }
 }

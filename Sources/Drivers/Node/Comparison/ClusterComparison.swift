@@ -84,11 +84,13 @@ final class ClusterComparison: Sendable {
         until deadline: ContinuousClock.Instant
     ) async -> ComparisonResult {
         let group = runner.group
-        let members = runner.view.withLock { $0.membership.configuration }
+        let members = runner.sight.members
         let voters = members.allVoters.map(\.rawValue)
         var limits = StateComparison.Limits()
         limits.shownRows = wish.rows
-        let nodes = wish.nodes.isEmpty ? voters : wish.nodes
+        let named = wish.nodes.filter { !groups.placement.isInUse || members.allMembers.contains(NodeID($0)) }
+        // Where the nodes that were named do not share the group, its voters are compared.
+        let nodes = named.isEmpty || named.count < min(2, wish.nodes.count) ? voters : named
         var comparison = StateComparison(nodes: nodes, voters: voters.count, limits: limits)
         let session = UInt64.random(in: 1 ... .max)
         for round in 0... {

@@ -13,7 +13,7 @@ struct ComparisonAnswers: Sendable {
 
     /// Answers a question about this node's own state.
     func answer(_ question: ComparisonQuestion, _ group: GroupID, _ session: UInt64) async -> ComparisonAnswer {
-        guard let runner = groups[group] else { return .failed("it has no group \(group)") }
+        guard let runner = groups[group], runner.isHosted else { return .failed("it has no group \(group)") }
         let view = runner.view.withLock { $0 }
         if let damage = view.damage {
             return .failed("its state is wrong and is being replaced by another member's: \(damage)")

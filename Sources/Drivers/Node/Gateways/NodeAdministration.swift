@@ -42,10 +42,20 @@ package struct NodeAdministration: ClusterAdministration {
                     status.lag[group] = UInt64(view.commitIndex.distance(from: peer.match))
                 }
             }
+            if groups.placement.isInUse { place(node, &status) }
             let offset = links.first { $0.node == node }?.clockOffsetMicroseconds
             status.clockOffsetMilliseconds = offset.map { $0 / 1_000 }
             return status
         }
+    }
+
+    /// With a placement table a node's role is the one in group 0, and it has some of the other groups.
+    private func place(_ node: NodeID, _ status: inout MemberStatus) {
+        status.roles = status.roles.filter { $0.key == .cluster }
+        status.role = status.roles[.cluster] ?? MemberRole.none.rawValue
+        status.leads = groups.all.filter { $0.sight.leader == node }.map(\.group)
+        let roles = groups.instances.map { ($0.group, MemberRole.of(node, in: $0.sight.members)) }
+        status.replicas = Dictionary(uniqueKeysWithValues: roles.filter { $1 != .none }).mapValues(\.rawValue)
     }
 
     package func moveClock(to time: Int64) async -> RequestOutcome {
@@ -79,7 +89,15 @@ package struct NodeAdministration: ClusterAdministration {
             case .promote(let node): .promote(NodeID(node))
             case .remove(let node): .remove(NodeID(node))
             }
-        return await ask(groups.all, .changeMembers(memberChange), timeout: timeout)
+        guard groups.placement.isInUse else {
+            return await ask(groups.all, .changeMembers(memberChange), timeout: timeout)
+        }
+        if case .remove(let node) = memberChange {
+            let outcome = await vacate(node, timeout: timeout / 2)
+            guard outcome == .done else { return outcome }
+        }
+        // The other groups follow by the placement table.
+        return await ask([groups.cluster], .changeMembers(memberChange), timeout: timeout)
     }
 
     package func chooseState(of node: UInt64, timeout: Duration) async -> RequestOutcome {
@@ -94,7 +112,10 @@ package struct NodeAdministration: ClusterAdministration {
     }
 
     package func transferLeadership(to node: UInt64?, timeout: Duration) async -> RequestOutcome {
-        await ask(groups.all, .transferLeadership(to: node.map { NodeID($0) }), timeout: timeout)
+        let target = node.map { NodeID($0) }
+        let own = groups.all.filter { target.map($0.sight.members.voters.contains) ?? true }
+        let runners = groups.placement.isInUse && !own.isEmpty ? own : groups.all
+        return await ask(runners, .transferLeadership(to: target), timeout: timeout)
     }
 
     /// Has the leaders of these groups do something that an operator asks for, wherever they are, one after the other.

@@ -3,20 +3,34 @@ import Identifiers
 package import ProcessEngine
 import StateStore
 
-/// Answers queries from this node's own state: of the group that has what is asked for, or of all groups of instances.
+/// Answers queries from the group that has what is asked for, or from all groups of instances.
 package struct NodeQueries: QueryGateway {
-    /// In the order of their numbers, which begin with 1 and leave none out.
-    let groups: [GroupQueries]
+    let placed: PlacedQueries
+
+    private var groups: [GroupRunner] { placed.base.groups.instances }
 
     package func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
         // Definitions are the same everywhere.
         guard groups.count > 1, !request.view.isInEveryGroup else {
-            return try await groups[0].search(request, consistency: consistency)
+            return try await placed.read(.search(request), in: groups[0], consistency).page
         }
-        if let key = request.keeper { return try await keeper(of: key).search(request, consistency: consistency) }
+        if let key = request.keeper {
+            return try await placed.read(.search(request), in: keeper(of: key), consistency).page
+        }
         let merged: MergedSearch
         do { merged = try MergedSearch(request) } catch let error as SearchError { throw error.asQueryError }
-        return merged.page(of: try await ask { try await $0.search(merged.part, consistency: consistency) })
+        let pages = try await ask { runner -> SearchPage? in
+            do {
+                return try await placed.read(.search(merged.part), in: runner, consistency).page
+            } catch let error as QueryError {
+                // Whoever asks for what there is gets it without a group that no node in reach has.
+                guard error.code == .unavailable, consistency == .stale, runner.isElsewhere else { throw error }
+                return nil
+            }
+        }
+        var page = merged.page(of: pages.compactMap { $0 })
+        if pages.contains(where: { $0 == nil }) { page.hasMoreTotalItems = true }
+        return page
     }
 
     package func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {
@@ -29,24 +43,24 @@ package struct NodeQueries: QueryGateway {
         beside neighbour: Key,
         consistency: ReadConsistency
     ) async throws -> ViewRow? {
-        try await keeper(of: neighbour).row(view, key: key, consistency: consistency)
+        try await placed.read(.row(view, key), in: keeper(of: neighbour), consistency).page.rows.first
     }
 
     package func definitionXML(_ key: Key, consistency: ReadConsistency) async throws -> [UInt8]? {
-        try await groups[0].definitionXML(key, consistency: consistency)
+        try await placed.read(.resource(key), in: groups[0], consistency).resource
     }
 
     /// The group that keeps what has this key; the first one for what all have, and for keys that no group has given
     /// out.
-    private func keeper(of key: Key) -> GroupQueries {
-        groups.first { $0.runner.group == key.group } ?? groups[0]
+    private func keeper(of key: Key) -> GroupRunner {
+        groups.first { $0.group == key.group } ?? groups[0]
     }
 
     /// Asks all groups at once. The answers are in the order of the groups.
     ///
     /// - Throws: what the first throws that cannot answer: without it something would be missing.
     private func ask<Value: Sendable>(
-        _ query: @escaping @Sendable (GroupQueries) async throws -> Value
+        _ query: @escaping @Sendable (GroupRunner) async throws -> Value
     ) async throws -> [Value] {
         try await withThrowingTaskGroup(of: (Int, Value).self) { tasks in
             for (place, group) in groups.enumerated() { tasks.addTask { (place, try await query(group)) } }

@@ -26,6 +26,7 @@ package struct NodeStatus: StatusGateway {
     let damages: DamageWatch
     let scan: FileScan
     let timeWatch: TimeWatch
+    let queries: PlacedQueries
 
     package func clusterStatus() async -> ClusterStatus {
         var status = ClusterStatus(
@@ -34,7 +35,7 @@ package struct NodeStatus: StatusGateway {
             host: configuration.host,
             port: port.number,
             version: configuration.version,
-            groups: groups.all.map { self.status(of: $0) }
+            groups: groups.all.map { $0.isElsewhere ? self.status(ofOthers: $0) : self.status(of: $0) }
         )
         let cluster = groups.cluster.view.withLock { $0 }
         status.featureLevel = cluster.featureLevel.rawValue
@@ -64,6 +65,24 @@ package struct NodeStatus: StatusGateway {
         return status
     }
 
+    /// Of a group that other nodes serve, by what its leader reports.
+    private func status(ofOthers runner: GroupRunner) -> GroupStatus {
+        let (sight, report) = (runner.sight, groups.placement.directory.withLock { $0[runner.group] })
+        var status = GroupStatus(
+            group: runner.group,
+            isLeader: false,
+            isHealthy: sight.leader != nil,
+            term: report?.term ?? .zero,
+            commitIndex: report?.index ?? .zero,
+            appliedIndex: runner.view.withLock { $0.appliedIndex }
+        )
+        status.leader = sight.leader?.rawValue
+        status.role =
+            sight.members.learners.contains(node)
+            ? "learner" : sight.members.allVoters.contains(node) ? "follower" : "none"
+        return status
+    }
+
     package func notReadyReason() async -> String? {
         if let conflict = link?.conflict.reason { return conflict }
         for (group, view) in groups.views {
@@ -71,6 +90,12 @@ package struct NodeStatus: StatusGateway {
             if view.damage != nil || view.isSplit { return Self.standing(view, group: group).reason }
             if !Self.canServe(view) { return "group \(group) has no leader that may execute commands" }
         }
+        // Once it has been heard of, a group of other nodes is no reason to keep clients from this one.
+        let directory = groups.placement.directory.withLock { $0 }
+        if let unknown = groups.all.first(where: { $0.isElsewhere && directory[$0.group] == nil }) {
+            return "this node has not heard of a leader of group \(unknown.group) yet"
+        }
+        if groups.placement.counts == nil { return "this node has not received the placement of groups yet" }
         return damages.trouble ?? timeTrouble
     }
 
@@ -82,7 +107,7 @@ package struct NodeStatus: StatusGateway {
 
     package func lagReason() async -> String? {
         guard link != nil else { return nil }
-        for runner in groups.all {
+        for runner in groups.served {
             let (group, lag) = (runner.group, runner.lag)
             if lag.entries > ReplicaLag.entryLimit { return lag.reason(node: node.rawValue, group: group) }
             if let silence = lag.silence, silence > ReplicaLag.silenceLimit {
@@ -131,13 +156,21 @@ package struct NodeStatus: StatusGateway {
     }
 
     package func quarantines() async -> [QuarantinedItem] {
-        groups.views.flatMap { group, view in view.quarantines.map { QuarantinedItem(group: group, record: $0) } }
+        var items: [QuarantinedItem] = []
+        for runner in groups.all {
+            var records = runner.view.withLock { $0.quarantines }
+            if runner.isElsewhere {
+                records = (try? await queries.read(.quarantines, in: runner, .stale))?.quarantines ?? []
+            }
+            items += records.map { QuarantinedItem(group: runner.group, record: $0) }
+        }
+        return items
     }
 
     package func metricsText() async -> String {
         NodeMetrics.text(
             groups: groups.views.map { ($0.group, $0.view) },
-            lags: groups.all.map { ($0.group, $0.lag) },
+            lags: groups.served.map { ($0.group, $0.lag) },
             space: folder.space()
         ) + damages.metricsText + scan.metricsText
     }

@@ -16,8 +16,12 @@ final class SpreadCommands: Sendable {
     }
 
     func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
+        guard let counts = groups.placement.counts else {
+            return .refused(reason: "this node has not received the placement of groups yet")
+        }
         let route = router.withLock { [groups] router in
-            router.route(command, key: options.idempotencyKey) { groups.leader(of: $0) != nil }
+            router.follow(counts)
+            return router.route(command, key: options.idempotencyKey) { groups.leader(of: $0) != nil }
         }
         switch route {
         case .refused(let rejection): return .answered(.rejected(rejection))
@@ -30,14 +34,31 @@ final class SpreadCommands: Sendable {
         }
     }
 
-    private func ask(_ group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
-        guard let runner = groups[group] else { return .refused(reason: "this node has no group \(group)") }
-        return await runner.requests.ask(
+    /// Every command comes this way, so it gets no frame of its own.
+    @inline(__always)
+    func ask(_ group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
+        guard group.rawValue <= groups.placement.visibleCount, let runner = groups[group] else {
+            return .refused(reason: "this node has no group \(group)")
+        }
+        let outcome = await runner.requests.ask(
             .command(command),
             key: options.idempotencyKey,
             waits: options.longPolling,
             timeout: options.timeout
         )
+        guard options.idempotencyKey != nil, let next = outcome.answer?.as(Answer.Redirection.self)?.group else {
+            return outcome
+        }
+        return await follow(from: group, to: next, command, options)
+    }
+
+    /// A group has handed the request's idempotency key on.
+    @inline(never)
+    private func follow(from group: GroupID, to next: GroupID, _ command: Command, _ options: RequestOptions) async
+        -> RequestOutcome
+    {
+        guard next > group else { return .failed(reason: "group \(group) sent a request back to group \(next)") }
+        return await ask(next, command, options)
     }
 
     // MARK: What is handed out

@@ -152,7 +152,8 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
         discussion: """
             For a node that is lost or retired. Its id and data folder are of no more use: whoever comes in its place \
             joins under a new id. A leader hands over first. A removal that would leave too few connected voters is \
-            refused.
+            refused. With several groups the node's replicas move to the others first, and the command waits for that; \
+            if you interrupt it, repeat it or call it off with "thalweg cluster groups drain --undo".
 
             Example:
               thalweg cluster remove 3 --server http://10.0.0.1:8080
@@ -180,9 +181,7 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
                     )
                 }
             }
-            _ = try await session.withProgress({ "removing node \(node)" }) {
-                try await session.connection.send(.removeMember(node))
-            }
+            try await session.remove(node)
             try session.confirm(node, "removed", "node \(node) is removed; stop it, and do not start it again")
         }
     }

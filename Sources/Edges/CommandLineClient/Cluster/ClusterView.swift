@@ -229,7 +229,7 @@ struct ClusterView: Equatable, Sendable {
         return Self.styled(table, width: width, style: style)
     }
 
-    private static func styled(_ table: Table, width: Int?, style: TextStyle) -> [String] {
+    static func styled(_ table: Table, width: Int?, style: TextStyle) -> [String] {
         let lines = table.lines(fitting: width)
         guard let heading = lines.first else { return [] }
         return [style.strong(heading)] + lines.dropFirst()

@@ -65,6 +65,18 @@ extension APIRequest {
         subject: "the comparison"
     )
 
+    static let placement = APIRequest(
+        method: .get,
+        root: ownRoot,
+        path: "/cluster/placement",
+        timeout: .seconds(5),
+        subject: "the placement of groups"
+    )
+
+    static func changePlacement(_ action: String, _ body: JSONFields) -> APIRequest {
+        change(.post, "/cluster/placement/\(action)", body.value, subject: "the placement of groups")
+    }
+
     static let quarantines = APIRequest(
         method: .get,
         root: ownRoot,

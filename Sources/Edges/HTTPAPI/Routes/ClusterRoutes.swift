@@ -40,7 +40,14 @@ enum ClusterRoutes {
             writer.member("port", address?.port ?? status.port)
             writer.key("partitions")
             writer.beginArray()
-            for partition in partitions { Self.write(partition, of: member, status, to: &writer) }
+            for partition in partitions {
+                guard let role = member.replicas == nil ? member.role : member.replicas?[partition.group] else {
+                    continue
+                }
+                var replica = member
+                replica.role = role
+                Self.write(partition, of: replica, status, to: &writer)
+            }
             writer.endArray()
             writer.member("version", status.version)
             writer.endObject()
@@ -49,7 +56,8 @@ enum ClusterRoutes {
         writer.member("clusterId", status.clusterID)
         writer.member("clusterSize", members.count)
         writer.member("partitionsCount", partitions.count)
-        writer.member("replicationFactor", max(1, members.count { $0.role != "learner" && $0.role != "joining" }))
+        let roles = members.compactMap { $0.replicas == nil ? $0.role : $0.replicas?[EngineGroups.instances] }
+        writer.member("replicationFactor", max(1, roles.count { $0 != "learner" && $0 != "joining" }))
         writer.member("gatewayVersion", call.backend.configuration.compatibleVersion)
         writer.member("lastCompletedChangeId", "-1")
         writer.endObject()

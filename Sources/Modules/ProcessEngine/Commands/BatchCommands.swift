@@ -117,7 +117,6 @@ extension Command.ControlBatchOperation: EngineCommand, FieldCoded {
         try visitor.field("action", &action)
     }
 
-    var place: CommandPlace { .ofBatchOperations }
     var culprit: Culprit { .nobody }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {

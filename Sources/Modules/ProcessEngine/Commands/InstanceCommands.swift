@@ -137,7 +137,7 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.process(self, request: request)
+        try execution.redirection(of: request) ?? execution.process(self, request: request)
     }
 
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {

@@ -156,7 +156,7 @@ extension Command.ActivateJobs: EngineCommand, FieldCoded {
     package var emptyAnswer: Answer? { .jobsActivated([]) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.activateJobs(self)
+        try execution.redirection(of: request) ?? execution.activateJobs(self)
     }
 
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {

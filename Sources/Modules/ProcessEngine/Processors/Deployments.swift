@@ -175,7 +175,7 @@ extension Execution {
         let last = try state.lastSequence(receivedFrom: sourceGroup)
         if sequence > last {
             // One before it is missing: both will be sent again, in order.
-            guard sequence == last + 1 else { return }
+            guard transfer.comes(after: last, as: sequence) else { return }
             switch transfer {
             case .definitions(let definitions, let resources):
                 // A new version of a file that is here already brings no second copy.
@@ -186,7 +186,13 @@ extension Execution {
             case .files(let files, let resources):
                 for resource in resources { try emit(ResourceAdded(resource)) }
                 for file in files { try emit(FileVersionAdded(file)) }
-            case .deletion(let key, let time): try emit(DefinitionDeleted(key: key, time: time))
+            case .deletion(let key, let time):
+                try emit(DefinitionDeleted(key: key, time: time))
+                // A group may have been added while this was on its way.
+                if group == EngineGroups.cluster, try state.instanceGroups().count > 1 {
+                    try tellAllGroups { _ in transfer }
+                }
+            case .groups(let counts, _): try emit(LayoutChanged(ClusterLayoutRecord(version: 0, counts: counts)))
             case .subscription(let subscription, let isNew):
                 try openRemote(subscription, isNew: isNew && !isPutAside(sequence, from: sourceGroup))
             case .subscriptionEnded(let key): try closeRemote(key)
@@ -252,6 +258,7 @@ extension Execution {
     func acknowledged(targetGroup: GroupID, sequence: Int64) throws {
         guard let record = try state.outboxRecord(targetGroup: targetGroup, sequence: sequence) else { return }
         try emit(TransferAcknowledged(targetGroup: targetGroup, sequence: sequence))
+        try sendMore(to: targetGroup, after: sequence)
         guard let request = record.awaitingRequest, try !isOnItsWay(sequence) else { return }
         release(.answer(request, record.deployment.map { .deployed($0) } ?? .done))
     }
@@ -260,7 +267,8 @@ extension Execution {
     func isOnItsWay(_ sequence: Int64) throws -> Bool {
         guard group == EngineGroups.cluster else { return false }
         return try state.instanceGroups().contains {
-            try state.outboxRecord(targetGroup: $0, sequence: sequence) != nil
+            // What a new group gets under the same number is something else, and nobody waits for it.
+            try state.outboxRecord(targetGroup: $0, sequence: sequence)?.awaitingRequest != nil
         }
     }
 }

@@ -30,7 +30,7 @@ extension Transfer: PackedValue {
         case .definitions(_, let resources), .files(_, let resources): resources.reduce(0) { $0 + $1.content.count }
         case .message(_, _, let variables): variables.heldBytes
         case .signal(let signal): signal.variables.heldBytes
-        case .deletion, .subscription, .subscriptionEnded, .messageTaken: 0
+        case .deletion, .subscription, .subscriptionEnded, .messageTaken, .groups: 0
         }
     }
 
@@ -63,6 +63,10 @@ extension Transfer: PackedValue {
         case .signal(let signal):
             writer.write(UInt8(6))
             signal.write(to: &writer)
+        case .groups(let counts, let follows):
+            writer.write(UInt8(7))
+            counts.write(to: &writer)
+            writer.write(follows)
         }
     }
 
@@ -84,6 +88,7 @@ extension Transfer: PackedValue {
         case 4: self = .message(try reader.key(), for: try reader.key(), try reader.variables())
         case 5: self = .messageTaken(try reader.key(), by: try reader.optionalKey())
         case 6: self = .signal(try SignalRecord(from: &reader))
+        case 7: self = .groups(try GroupCounts(from: &reader), follows: try reader.int64())
         case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }
     }

@@ -14,7 +14,7 @@ package enum EngineRecords {
         LoopRecord.self, LoopItemsRecord.self, LoopInstanceRecord.self, CompensationRecord.self, HeldInputRecord.self,
         BatchOperationRecord.self, BatchItemRecord.self, DeletedInstanceRecord.self,
         BatchPlanRecord.self, CorrelatedSubscriptionRecord.self, GroupPlacementRecord.self,
-        RemoteSubscriptionRecord.self, MessageDeliveryRecord.self,
+        RemoteSubscriptionRecord.self, MessageDeliveryRecord.self, ClusterLayoutRecord.self,
     ]
 
     /// What of them can be searched.

@@ -2,7 +2,7 @@ package import Identifiers
 package import Records
 
 /// A group of instances, as the cluster's group and the first group of instances know it (`docs/internals/groups.md`).
-/// Every member of the cluster has a replica of it. A cluster that keeps all instances in one group has no such rows.
+/// A cluster that keeps all instances in one group has no such rows.
 package struct GroupPlacementRecord: Hashable, Sendable {
     package var group: GroupID = 0
     package var state = GroupPlacementState.serving
@@ -41,8 +41,7 @@ package enum EngineGroups {
     /// The first group of instances. Where there are several, it does for all what one group has to do: it keeps
     /// messages, passes signals on, and has what starts instances by itself.
     package static let instances: GroupID = 1
-    /// More would each have threads and files of their own.
-    package static let countLimit = 32
+    package static let countLimit = GroupCounts.limit
 }
 
 extension RecordStore {

@@ -62,6 +62,9 @@ package enum Transfer: Hashable, Sendable {
     case messageTaken(Key, by: Key?)
     /// A signal that was thrown or broadcast; the first group of instances passes it on to all others.
     case signal(SignalRecord)
+    /// How many groups there are now. It follows the transfer with that sequence: for a new group, which skips to the
+    /// sequence that all groups share, that is not the one right before it.
+    case groups(GroupCounts, follows: Int64)
 }
 
 /// How far two groups are with what one sends to the other.

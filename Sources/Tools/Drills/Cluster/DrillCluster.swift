@@ -20,6 +20,8 @@ final class DrillCluster: Sendable {
         var watch: @Sendable (Int32) -> Void = { _ in }
         /// Whether the nodes form a cluster; one that does not is a single server.
         var isCluster = true
+        /// How many groups of instances it is founded with.
+        var groups = 1
     }
 
     struct Member: Sendable {
@@ -29,6 +31,8 @@ final class DrillCluster: Sendable {
         var data: String
         var certificates: String
         var launches = 0
+        /// False before it has joined, and once it has left for good.
+        var isInCluster = true
         /// Whether the drill wants it to run; who ends although it should run is started again by the supervisor.
         var isWanted = false
         /// Ends that the drill did not bring about.
@@ -58,6 +62,8 @@ final class DrillCluster: Sendable {
     }
 
     var count: Int { self.members.withLock { $0.count } }
+    /// The nodes that belong to the cluster now.
+    var present: [Int] { (0..<self.count).filter { self.member($0).isInCluster } }
     func member(_ node: Int) -> Member { self.members.withLock { $0[node] } }
     func process(_ node: Int) -> ChildProcess? { self.member(node).process }
     func change(_ node: Int, _ body: (inout Member) -> Void) { self.members.withLock { body(&$0[node]) } }
@@ -75,11 +81,11 @@ final class DrillCluster: Sendable {
         guard self.settings.isCluster else { return }
         try self.run(["certs", "create-ca", "--out", self.certificateAuthority])
         for node in 0..<self.count { try self.certify(node, id: node + 1, into: self.member(node).certificates) }
-        let list = (0..<self.count).map { "\($0 + 1)=\(self.network.peerAddress($0))" }.joined(separator: ",")
-        for node in 0..<self.count {
+        let list = self.present.map { "\($0 + 1)=\(self.network.peerAddress($0))" }.joined(separator: ",")
+        for node in self.present {
             let member = self.member(node)
             let command = ["cluster", "init", "--data", member.data, "--certs", member.certificates, "--members", list]
-            try self.run(command + self.listenOptions(node))
+            try self.run(command + ["--groups", String(self.settings.groups)] + self.listenOptions(node))
         }
     }
 
@@ -152,12 +158,12 @@ final class DrillCluster: Sendable {
     }
 
     func startAll() throws {
-        for node in 0..<self.count { try self.start(node) }
+        for node in self.present { try self.start(node) }
     }
 
     /// Waits until these nodes (all by default) take commands; nil when they do.
     func notReady(_ nodes: [Int]? = nil, seconds: Double) -> String? {
-        for node in nodes ?? Array(0..<self.count) {
+        for node in nodes ?? self.present {
             var last = "no answer"
             let isReady: Bool? = waitFor(seconds: seconds, every: 0.02) {
                 guard

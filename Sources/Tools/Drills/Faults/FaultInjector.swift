@@ -77,7 +77,7 @@ struct FaultInjector: Sendable {
 
     /// Starts what a failed fault left lying, so that the audit can ask every node.
     private func restore() {
-        for node in 0..<self.nodes where !self.isForeign {
+        for node in self.cluster.present where !self.isForeign {
             if self.cluster.process(node)?.isRunning != true { try? self.cluster.start(node) }
         }
     }
@@ -106,12 +106,17 @@ struct FaultInjector: Sendable {
         case .flipBits: try self.flipBits(plan, targets, &record)
         case .amnesia: try self.loseMemory(plan, targets, &record)
         case .powerCutAfterKill: try self.cutPowerAfterKill(plan, targets, &record)
+        case .join: try self.join(targets[0], &record)
+        case .drain: try self.drain(plan, targets[0], &record)
+        case .retire: try self.retire(targets[0], &record)
+        case .lose: try self.lose(plan, targets[0], &record)
+        case .addGroups: try self.addGroups(plan, &record)
         }
     }
 
     /// Who is meant now.
     private func targets(_ plan: FaultPlan) throws -> [Int] {
-        let all = Array(0..<self.nodes)
+        let all = self.cluster.present
         switch plan.target {
         case .all: return all
         case .node(let number): return [number - 1]

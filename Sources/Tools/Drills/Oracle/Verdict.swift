@@ -71,12 +71,13 @@ struct Verdict: Hashable, Sendable {
 
     private static func digests(_ record: DrillRecord) -> Verdict {
         let known = record.digests.compactMap { $0 }
+        let count = record.nodeNames.count - record.absentNodes
         return Verdict(
             expectation: "all nodes have the same state",
-            found: known.count < record.nodeNames.count
-                ? "\(known.count) of \(record.nodeNames.count) nodes told their digest"
+            found: known.count < count
+                ? "\(known.count) of \(count) nodes told their digest"
                 : Set(known).count == 1 ? "digest \(known[0])" : "digests \(known.joined(separator: ", "))",
-            holds: known.count == record.nodeNames.count && Set(known).count == 1
+            holds: known.count == count && Set(known).count == 1
         )
     }
 

@@ -22,6 +22,8 @@ struct DrillRecord: Sendable {
     var registerOperations = 0
     /// By node: what its state comes to; nil where it does not say.
     var digests: [String?] = []
+    /// How many nodes have left the cluster for good, and are not asked.
+    var absentNodes = 0
     var alarms: [FaultRecord.Proof] = []
     var quorum: [FaultRecord.Proof] = []
     /// Processes that ended although nobody asked them to.

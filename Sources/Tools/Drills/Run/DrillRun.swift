@@ -244,7 +244,8 @@ final class DrillRun: Sendable {
         record.findings = contents.violations.map { Finding(.wrong, $0) }
         let audit = Audit(ledger: contents)
         var shown: [(node: String, records: NodeRecords)] = []
-        for (name, address) in zip(record.nodeNames, self.cluster.addresses.all) {
+        for node in self.cluster.present {
+            let (name, address) = (record.nodeNames[node], self.cluster.addresses[node])
             do {
                 shown.append((name, try NodeRecords.read(from: address, run: self.run)))
             } catch {
@@ -258,6 +259,7 @@ final class DrillRun: Sendable {
         record.registerOperations = history.operations.count
         if !history.operations.isEmpty { record.registers = RegisterCheck.verdict(history) }
         record.digests = self.digests()
+        record.absentNodes = self.cluster.count - self.cluster.present.count
         record.alarms = self.alarms(metrics)
         record.quorum = self.quorumChecks.all
         record.crashes = self.crashes()
@@ -278,7 +280,14 @@ final class DrillRun: Sendable {
     private func digests() -> [String?] {
         var last: [String?] = []
         _ = waitFor(seconds: 10, every: 0.1) { () -> Bool? in
-            let views = self.cluster.addresses.all.map { NodeView.ask($0) }
+            var views = self.cluster.present.map { NodeView.ask(self.cluster.addresses[$0]) }
+            // For a group that a node does not have, the first node that has it speaks.
+            let replicas = views.flatMap(\.groups).filter { $0.role != .none }
+            for place in views.indices {
+                views[place].groups = views[place].groups.map { own in
+                    own.role == .none && own.digest == nil ? replicas.first { $0.group == own.group } ?? own : own
+                }
+            }
             last = views.map { view in
                 let parts = view.groups.sorted { $0.group < $1.group }.compactMap { $0.digest }
                 return parts.isEmpty ? nil : parts.joined(separator: "/")

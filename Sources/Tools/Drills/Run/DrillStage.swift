@@ -32,6 +32,8 @@ final class DrillStage: Sendable {
             var settings = DrillCluster.Settings(executable: options.executable, folder: self.folder)
             settings.isCluster = scenario.nodes > 1
             settings.serveOptions = scenario.serveOptions
+            settings.groups = scenario.groups
+            if !settings.isCluster, scenario.groups > 1 { settings.serveOptions += ["--groups", "\(scenario.groups)"] }
             if kinds.contains(.trap) { settings.serveOptions += ["--trap-element", LoadModels.trapElement] }
             if kinds.contains(.expireCertificate) { settings.certificateSeconds = 45 }
             if !kinds.isDisjoint(with: [.slowDisk, .clockJump, .powerCutAfterKill]) {
@@ -88,6 +90,7 @@ final class DrillStage: Sendable {
     /// Founds and starts the cluster and waits until it takes commands.
     func start() throws {
         if !self.isForeign {
+            for node in self.scenario.latecomers { self.cluster.change(node) { $0.isInCluster = false } }
             try self.cluster.found()
             try self.cluster.startAll()
         }

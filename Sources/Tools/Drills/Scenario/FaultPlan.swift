@@ -19,6 +19,8 @@ package struct FaultPlan: Hashable, Sendable {
     package var limit: Double
     /// How many bits flip at once.
     package var bits: Int = 0
+    /// How many groups there are once some were added.
+    package var total: Int = 0
 }
 
 /// What can be done to a cluster.
@@ -68,6 +70,15 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     /// A node is killed within a sync and started again; then its power and the leader's goes, and what was not synced
     /// is lost.
     case powerCutAfterKill = "power-cut-after-kill"
+    /// A node that is no founder joins, and replicas move to it.
+    case join
+    /// All replicas move off the node, and later back.
+    case drain
+    /// The node is removed while it runs.
+    case retire
+    /// `kill -9` for good; after `lasting` the cluster makes the node's replicas anew.
+    case lose
+    case addGroups = "add-groups"
 
     /// Whether links have to be under the drill's control.
     package var needsLinks: Bool {
@@ -75,7 +86,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .cut, .cutOneWay, .slowLinks, .lossyLinks: true
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .fillDisk, .slowDisk, .clockJump,
             .expireCertificate, .garbage, .trap, .runaway, .rotHistory, .rotState, .flipBits, .amnesia,
-            .powerCutAfterKill:
+            .powerCutAfterKill, .join, .drain, .retire, .lose, .addGroups:
             false
         }
     }
@@ -84,7 +95,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     package var needsCluster: Bool {
         switch self {
         case .transfer, .wipe, .rollingRestart, .expireCertificate, .garbage, .rotHistory, .rotState: true
-        case .powerCutAfterKill, .flipBits: true
+        case .powerCutAfterKill, .flipBits, .join, .drain, .retire, .lose, .addGroups: true
         case .cut, .cutOneWay, .slowLinks, .lossyLinks: true
         case .kill, .pause, .stop, .restartAll, .fillDisk, .slowDisk, .clockJump, .trap, .runaway, .amnesia: false
         }
@@ -101,6 +112,8 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .clockJump: ["shift"]
         case .runaway: ["limit"]
         case .flipBits: ["bits"]
+        case .addGroups: ["total"]
+        case .join, .drain, .retire, .lose: []
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .cut, .cutOneWay, .fillDisk,
             .expireCertificate, .garbage, .trap, .rotHistory, .rotState, .amnesia, .powerCutAfterKill:
             []

@@ -15,6 +15,13 @@ package struct Scenario: Hashable, Sendable {
     package var expectations: Expectations
     /// Further options of `thalweg serve`.
     package var serveOptions: [String]
+    /// How many groups of instances the cluster is founded with.
+    package var groups = 1
+
+    /// The nodes that are not there until a fault lets them join, counted from 0.
+    var latecomers: [Int] {
+        (0..<self.nodes).filter { node in self.faults.contains { $0.kind == .join && $0.target == .node(node + 1) } }
+    }
 
     /// The scenario in its short form.
     package func shortened(by variant: ShortVariant?) -> Scenario {

@@ -3,7 +3,7 @@ enum ScenarioBuilder {
     static func file(_ root: DocumentNode) throws(ScenarioError) -> ScenarioFile {
         let keys = [
             "name", "hypothesis", "stop", "nodes", "network", "duration", "load", "faults", "expectations",
-            "serveOptions", "short",
+            "serveOptions", "short", "groups",
         ]
         let members = try root.members(keys)
         for key in ["name", "hypothesis", "stop", "duration", "load", "faults", "expectations"]
@@ -27,7 +27,8 @@ enum ScenarioBuilder {
             load: try Self.load(members["load"] ?? root),
             faults: faults,
             expectations: try Self.expectations(members["expectations"] ?? root),
-            serveOptions: options
+            serveOptions: options,
+            groups: try members["groups"]?.integer(1...32) ?? 1
         )
         try Self.check(scenario, faultNodes: members["faults"] ?? root)
         return ScenarioFile(scenario: scenario, short: try members["short"].map(Self.short))
@@ -63,7 +64,7 @@ enum ScenarioBuilder {
 
     private static func fault(_ node: DocumentNode) throws(ScenarioError) -> FaultPlan {
         let common = ["fault", "target", "after", "afterAcknowledged", "lasting", "times", "every"]
-        let members = try node.members(common + ["delay", "loss", "shift", "limit", "bits"])
+        let members = try node.members(common + ["delay", "loss", "shift", "limit", "bits", "total"])
         guard let kindNode = members["fault"] else { throw node.error("Expected the key 'fault'") }
         let kind = try kindNode.choice(FaultKind.self)
         for (key, value) in members where !common.contains(key) && !kind.ownKeys.contains(key) {
@@ -87,7 +88,8 @@ enum ScenarioBuilder {
             loss: try members["loss"]?.number(0...1) ?? 0,
             shift: try members["shift"]?.duration(-86_400 * 365...86_400 * 365) ?? 0,
             limit: try members["limit"]?.duration(0.001...60) ?? 0,
-            bits: try members["bits"]?.integer(1...1_000) ?? 0
+            bits: try members["bits"]?.integer(1...1_000) ?? 0,
+            total: try members["total"]?.integer(2...32) ?? 0
         )
     }
 
@@ -154,6 +156,11 @@ enum ScenarioBuilder {
             }
             if case .node(let number) = fault.target, number > scenario.nodes {
                 throw node.error("Expected a node of 1 to \(scenario.nodes), but got \(number)")
+            }
+            if [.join, .drain, .retire, .lose].contains(fault.kind) {
+                guard case .node = fault.target, scenario.groups > 1 else {
+                    throw node.error("Expected several groups and a target like 'node 4' for \(fault.kind.rawValue)")
+                }
             }
             if fault.target == .follower, scenario.nodes < 2 {
                 throw node.error("Expected more than one node for the target follower")

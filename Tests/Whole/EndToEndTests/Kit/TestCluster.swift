@@ -3,7 +3,7 @@ import Glibc
 import JSON
 import ProcessKit
 
-/// Three nodes that are started and stopped one by one, each a process of its own with certificates and a data folder.
+/// Nodes that are started and stopped one by one, each a process of its own with certificates and a data folder.
 /// All goes with the test.
 final class TestCluster: Sendable {
     let folder: String
@@ -13,14 +13,14 @@ final class TestCluster: Sendable {
     /// Of instances.
     private let groups: Int
 
-    private init(_ places: [Int: String], groups: Int) throws {
+    private init(_ places: [Int: String], groups: Int, nodes: Int) throws {
         self.groups = groups
         folder = try Locations.temporaryFolder()
-        members = try FreePorts.find(3).enumerated().map { "\($0 + 1)=127.0.0.1:\($1)" }.joined(separator: ",")
-        servers = try (1...3).map { [folder] in try TestServer(data: places[$0] ?? "\(folder)/data\($0)") }
+        members = try FreePorts.find(nodes).enumerated().map { "\($0 + 1)=127.0.0.1:\($1)" }.joined(separator: ",")
+        servers = try (1...nodes).map { [folder] in try TestServer(data: places[$0] ?? "\(folder)/data\($0)") }
     }
 
-    /// Runs `body` with three formatted nodes that are not started yet. When it fails, the logs' ends are printed.
+    /// Runs `body` with formatted nodes that are not started yet. When it fails, the logs' ends are printed.
     ///
     /// - Parameters:
     ///   - places: data folders of nodes that have to be at a certain place.
@@ -28,13 +28,14 @@ final class TestCluster: Sendable {
     static func with(
         data places: [Int: String] = [:],
         groups: Int = 1,
+        nodes: Int = 3,
         _ body: (TestCluster) async throws -> Void
     ) async throws {
-        let cluster = try TestCluster(places, groups: groups)
+        let cluster = try TestCluster(places, groups: groups, nodes: nodes)
         var failure: (any Error)?
         do {
             try await cluster.command(["certs", "create-ca", "--out", "\(cluster.folder)/ca"])
-            for node in 1...3 {
+            for node in 1...nodes {
                 try await cluster.issue(node)
                 try await cluster.format(node)
             }

@@ -1,0 +1,73 @@
+package import Identifiers
+
+/// Where the groups of instances are and where they go, as one node knows it.
+package struct PlacementView: Hashable, Sendable {
+    package struct Group: Hashable, Sendable {
+        package var group: GroupID
+        /// Whether it takes new instances; one that was just added does not yet.
+        package var isServing = true
+        package var leader: NodeID?
+        package var voters: [NodeID] = []
+        package var learners: [NodeID] = []
+        /// Whether an operator has put it there.
+        package var isPinned = false
+
+        package init(_ group: GroupID) { self.group = group }
+    }
+
+    package struct Node: Hashable, Sendable {
+        package var node: NodeID
+        /// `active`, `absent`, `lost`, `full`, `draining` or `leaving`.
+        package var state: String
+
+        package init(_ node: NodeID, state: String) {
+            self.node = node
+            self.state = state
+        }
+    }
+
+    package struct Move: Hashable, Sendable {
+        package var group: GroupID
+        package var from: [NodeID]
+        package var to: [NodeID]
+        package var isUnderWay: Bool
+        /// How many entries the new replica lacks; nil before it is a member.
+        package var behind: Int?
+
+        package init(_ group: GroupID, from: [NodeID], to: [NodeID], isUnderWay: Bool) {
+            self.group = group
+            self.from = from
+            self.to = to
+            self.isUnderWay = isUnderWay
+        }
+    }
+
+    /// Of the placement table; 0 where there is none.
+    package var version: Int64 = 0
+    package var replicationFactor = 1
+    /// Nil where nothing is replaced by itself.
+    package var replaceAfterMilliseconds: Int64?
+    package var isPaused = false
+    package var groups: [Group] = []
+    package var nodes: [Node] = []
+    /// Those under way, then those to come.
+    package var moves: [Move] = []
+    /// What an operator has to see to, in words.
+    package var obstacles: [String] = []
+
+    package init() {}
+
+    /// Whether everything is where it should be.
+    package var isSettled: Bool { moves.isEmpty && obstacles.isEmpty && groups.allSatisfy(\.isServing) }
+}
+
+/// What an operator wants of the placement. Asking for the same again changes nothing.
+package enum PlacementChange: Hashable, Sendable {
+    /// As many groups are added as it takes to have so many.
+    case grow(total: Int)
+    case move(GroupID, from: NodeID, to: NodeID)
+    case drain(NodeID, isOn: Bool)
+    /// Unpins all groups; nil leaves a setting as it is.
+    case balance(replicationFactor: Int?, replaceAfterMilliseconds: Int64?)
+    case pause(isOn: Bool)
+}

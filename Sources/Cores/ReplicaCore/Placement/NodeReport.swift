@@ -1,0 +1,89 @@
+package import Identifiers
+package import RaftCore
+package import Records
+import StateMachine
+
+/// What a leader says of its group to all nodes, also to those without a replica of it.
+package struct GroupReport: Hashable, Sendable {
+    package var group: GroupID
+    package var term: Term
+    /// The members are those as of this entry, which is committed.
+    package var index: LogIndex
+    package var members: ClusterConfiguration
+    /// How many committed entries each member lacks.
+    package var lags: [NodeID: Int]
+
+    package init(
+        _ group: GroupID,
+        term: Term,
+        index: LogIndex,
+        members: ClusterConfiguration,
+        lags: [NodeID: Int] = [:]
+    ) {
+        self.group = group
+        self.term = term
+        self.index = index
+        self.members = members
+        self.lags = lags
+    }
+}
+
+/// What each node of a cluster with several groups tells all others, twice a second and when its leadership changes.
+package struct NodeReport: Hashable, Sendable {
+    /// Of the placement table that it goes by.
+    package var version: Int64
+    /// How many groups its searches cover, now and after any restart.
+    package var visibleGroups: Int
+    /// Whether its disk is too full for another replica.
+    package var isFull: Bool
+    package var led: [GroupReport]
+
+    package init(version: Int64, visibleGroups: Int, isFull: Bool = false, led: [GroupReport] = []) {
+        self.version = version
+        self.visibleGroups = visibleGroups
+        self.isFull = isFull
+        self.led = led
+    }
+}
+
+extension GroupReport: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        writer.write(group)
+        writer.write(term)
+        writer.write(index)
+        writer.write(Membership(configuration: members).encoded())
+        for node in members.allMembers { writer.write(lags[node]) { $0.write($1) } }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        self.init(
+            try reader.group(),
+            term: try reader.term(),
+            index: try reader.logIndex(),
+            members: try Membership(decoding: try reader.byteArray()).configuration
+        )
+        for node in members.allMembers { lags[node] = try reader.optional { max(0, try $0.int()) } }
+    }
+}
+
+extension NodeReport: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        writer.write(version)
+        writer.write(visibleGroups)
+        writer.write(isFull)
+        writer.write(list: led)
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        self.init(
+            version: try reader.int64(),
+            visibleGroups: try reader.int(),
+            isFull: try reader.bool(),
+            led: try reader.list { try GroupReport(from: &$0) }
+        )
+        let numbers = [visibleGroups] + led.map { Int($0.group.rawValue) }
+        if let number = numbers.first(where: { !(1...GroupCounts.limit).contains($0) }) {
+            throw DecodingFailure("Expected a report of the groups 1 to \(GroupCounts.limit), but got \(number)")
+        }
+    }
+}

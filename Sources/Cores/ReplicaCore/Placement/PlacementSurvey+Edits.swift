@@ -1,0 +1,125 @@
+package import Identifiers
+import StateMachine
+
+/// Why the placement table cannot be changed as an operator wants.
+package struct PlacementRefusal: Error, Hashable, Sendable {
+    package let reason: String
+
+    init(_ reason: String) { self.reason = reason }
+}
+
+/// What operators do to the table. Each of these may be repeated.
+extension PlacementSurvey {
+    /// Adds one group, on the nodes with the fewest replicas, unless there are `total` already.
+    package mutating func addGroup(upTo total: Int) throws(PlacementRefusal) {
+        guard (table.counts.total...GroupCounts.limit).contains(total) else {
+            throw PlacementRefusal(
+                "Expected \(table.counts.total) to \(GroupCounts.limit) groups in all, but got \(total); groups cannot "
+                    + "be taken away"
+            )
+        }
+        guard table.counts.total < total else { return }
+        if let absent = members.first(where: { !directory.isPresent($0) }) {
+            throw PlacementRefusal(
+                "Expected all nodes to run while groups are added, but node \(absent) is absent; start it or remove it"
+            )
+        }
+        let loads = members.filter(takesReplicas).map { node in (table.rows.count { $0.voters.contains(node) }, node) }
+        let voters = loads.sorted { $0 < $1 }.prefix(table.replicationFactor).map(\.1)
+        let needed = min(table.replicationFactor, members.count)
+        guard voters.count >= max(1, needed) else {
+            throw PlacementRefusal(
+                "Expected \(needed) nodes that can take a new group, but found \(voters.count); the others are "
+                    + "drained or their disks are nearly full"
+            )
+        }
+        table.rows.append(PlacementTable.Row(voters: voters, founders: voters))
+        table.counts.total += 1
+    }
+
+    /// Moves one replica, and pins the group there.
+    package mutating func move(_ group: GroupID, from old: NodeID, to new: NodeID) throws(PlacementRefusal) {
+        guard var row = table[group] else {
+            throw PlacementRefusal("Expected a group from 1 to \(table.counts.total), but got \(group)")
+        }
+        try checkMember(old)
+        try checkMember(new)
+        if row.voters.contains(old) || !row.voters.contains(new) {
+            guard row.voters.contains(old), !row.voters.contains(new) else {
+                throw PlacementRefusal(
+                    "Expected group \(group) on node \(old) and not on node \(new), but it is on nodes \(row.voters)"
+                )
+            }
+            guard takesReplicas(new) else {
+                throw PlacementRefusal("node \(new) takes no replicas: it is absent, drained or nearly full")
+            }
+            guard !movesUnderWay.contains(where: { $0.group == group }) else {
+                throw PlacementRefusal("group \(group) is moving already; see 'thalweg cluster plan'")
+            }
+            row.voters = (row.voters.filter { $0 != old } + [new]).sorted()
+        }
+        row.isPinned = true
+        table[group] = row
+    }
+
+    /// Has a node give up its replicas, or lets it have some again.
+    package mutating func drain(_ node: NodeID, isOn: Bool) throws(PlacementRefusal) {
+        try checkMember(node)
+        guard isOn else {
+            table.draining.remove(node)
+            table.leaving.remove(node)
+            return
+        }
+        let others = members.count { $0 != node && isStaying($0) }
+        guard others >= table.replicationFactor else {
+            throw PlacementRefusal(
+                "Expected \(table.replicationFactor) other nodes for the replicas of node \(node), but found "
+                    + "\(others); add one with 'thalweg cluster join' first"
+            )
+        }
+        table.draining.insert(node)
+    }
+
+    /// Has a node give up its replicas before it is removed.
+    package mutating func dismiss(_ node: NodeID) throws(PlacementRefusal) {
+        for (group, row) in zip(table.groups, table.rows) where row.voters.contains(node) {
+            let spares = spares(beside: row.voters)
+            let spare = spares.filter(takesReplicas).prefix(1)
+            if spare.isEmpty, let unfit = spares.first, directory.isPresent(node) {
+                throw PlacementRefusal(
+                    "node \(unfit) would have to take group \(group) from node \(node), but it is absent, drained or "
+                        + "nearly full; see to that first"
+                )
+            }
+            guard hasMajority(row.voters.filter { $0 != node && !table.leaving.contains($0) } + spare) else {
+                throw PlacementRefusal(
+                    "without node \(node) no majority of the voters of group \(group) would be alive"
+                )
+            }
+        }
+        table.leaving.insert(node)
+    }
+
+    /// Lets all groups move again; nil leaves a setting as it is.
+    package mutating func balance(replicationFactor: Int?, replaceAfter: Int64?) throws(PlacementRefusal) {
+        let (factor, delay) = (replicationFactor ?? table.replicationFactor, replaceAfter ?? table.replaceAfter)
+        guard PlacementTable.replicationFactors.contains(factor) else {
+            throw PlacementRefusal("Expected 3 or 5 replicas of each group, but got \(factor)")
+        }
+        guard factor <= max(table.replicationFactor, members.count) else {
+            throw PlacementRefusal("Expected \(factor) nodes for as many replicas, but found \(members.count)")
+        }
+        guard PlacementTable.replacementDelays.contains(delay) else {
+            throw PlacementRefusal("Expected 1 s to 30 days until a node counts as lost, but got \(delay) ms")
+        }
+        table.replicationFactor = factor
+        table.replaceAfter = delay
+        for place in table.rows.indices { table.rows[place].isPinned = false }
+    }
+
+    private func checkMember(_ node: NodeID) throws(PlacementRefusal) {
+        guard members.contains(node) else {
+            throw PlacementRefusal("node \(node) is no member; 'thalweg cluster members' lists them")
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package import Identifiers
+import RaftCore
+import StateMachine
+
+/// The placement table beside what is known of nodes and groups. From these two follows what the leader of group 0
+/// writes into the table next, what operators are shown, and which replicas a node needs.
+package struct PlacementSurvey: Sendable {
+    /// A group changes its nodes.
+    package struct Move: Hashable, Sendable {
+        package var group: GroupID
+        package var from: [NodeID]
+        package var to: [NodeID]
+
+        init(_ group: GroupID, before: [NodeID], after: [NodeID]) {
+            self.group = group
+            from = before.filter { !after.contains($0) }
+            to = after.filter { !before.contains($0) }
+        }
+    }
+
+    /// A move to a node that has been absent for so many milliseconds is given up; a restart takes less.
+    private static let targetPatience: Int64 = 30_000
+    /// No plan has more steps.
+    private static let planLimit = 1_000
+
+    package var table: PlacementTable
+    /// Those of group 0, learners included.
+    package var members: [NodeID]
+    package var directory: GroupDirectory
+
+    package init(_ table: PlacementTable, members: [NodeID], directory: GroupDirectory) {
+        self.table = table
+        self.members = members
+        self.directory = directory
+    }
+
+    /// Whether no node has a newer table. Nobody acts on an old one, which might undo a move.
+    package var isCurrent: Bool { table.version >= directory.newestVersion }
+
+    // MARK: Nodes
+
+    package func isLost(_ node: NodeID) -> Bool { directory.absence(of: node) > table.replaceAfter }
+    func isStaying(_ node: NodeID) -> Bool { members.contains(node) && !table.isVacating(node) && !isLost(node) }
+    func takesReplicas(_ node: NodeID) -> Bool { isStaying(node) && directory.report(of: node)?.isFull == false }
+    func hasMajority(_ voters: [NodeID]) -> Bool { voters.count(where: directory.isPresent) * 2 > voters.count }
+
+    /// Nodes that could take a replica of a group with these voters, if perhaps not now.
+    func spares(beside voters: [NodeID]) -> [NodeID] {
+        members.filter { !voters.contains($0) && !table.leaving.contains($0) && !isLost($0) }
+    }
+
+    /// Whether a node has to run a replica of a group: it should be a member, or still is.
+    package func needs(_ group: GroupID, on node: NodeID) -> Bool {
+        table[group]?.voters.contains(node) ?? false || directory[group]?.members.allMembers.contains(node) ?? false
+    }
+
+    /// Whether a group does without a node's replica, which has got as far as `applied`. All who remain must be there:
+    /// one that has missed the removal may still need this node's vote.
+    package func canSpare(_ group: GroupID, on node: NodeID, applied: LogIndex) -> Bool {
+        guard isCurrent, table[group] != nil, !needs(group, on: node), let report = directory.current(group) else {
+            return false
+        }
+        return report.index >= applied && report.members.allVoters.allSatisfy(directory.isPresent)
+    }
+
+    // MARK: Moves
+
+    /// Groups whose leader is still on the way to what the table says.
+    package var movesUnderWay: [Move] {
+        zip(table.groups, table.rows).compactMap { group, row in
+            guard let members = directory[group]?.members, !members.consists(of: row.voters) else { return nil }
+            return Move(group, before: members.isJoint ? members.votersOutgoing : members.voters, after: row.voters)
+        }
+    }
+
+    /// The moves that follow those under way, if nothing else happens.
+    package var plannedMoves: [Move] {
+        var future = self
+        var moves: [Move] = []
+        while moves.count < Self.planLimit, let (group, voters) = future.nextMove() {
+            moves.append(Move(group, before: future.table[group]?.voters ?? [], after: voters))
+            future.table[group]?.voters = voters
+        }
+        return moves
+    }
+
+    /// The table with the next move begun, or a hopeless one given up; nil if it stays as it is.
+    package func afterNextMove() -> PlacementTable? {
+        var next = table
+        next.draining.formIntersection(members)
+        next.leaving.formIntersection(members)
+        var isCopying = false
+        // A group without a leader cannot move, and must not keep the others from it.
+        for move in movesUnderWay {
+            guard let actual = directory.current(move.group)?.members else { continue }
+            isCopying = true
+            if !actual.isJoint, isHopeless(move) { next[move.group]?.voters = actual.voters }
+        }
+        if !isCopying, !table.isPaused, let (group, voters) = nextMove() { next[group]?.voters = voters }
+        return next == table ? nil : next
+    }
+
+    private func isHopeless(_ move: Move) -> Bool {
+        func isLongGone(_ node: NodeID) -> Bool { isLost(node) || directory.absence(of: node) > Self.targetPatience }
+        let voters = table[move.group]?.voters ?? []
+        return voters.count(where: isLongGone) * 2 >= voters.count
+            || move.to.contains { !isStaying($0) || isLongGone($0) || directory.report(of: $0)?.isFull == true }
+    }
+
+    private func nextMove() -> (GroupID, [NodeID])? {
+        let planner = PlacementPlanner(replicationFactor: table.replicationFactor)
+        let nodes = members.map { node in
+            var planned = PlacementPlanner.Node(node, isStaying: isStaying(node))
+            planned.takesReplicas = takesReplicas(node)
+            return planned
+        }
+        // While a node may come back any moment, nothing moves that does not have to.
+        let isCalm = members.allSatisfy { directory.isPresent($0) || !isStaying($0) }
+        var groups = zip(table.groups, table.rows).map { group, row in
+            var planned = PlacementPlanner.Group(group, voters: row.voters)
+            let isSound = row.voters.allSatisfy(isStaying) && row.voters.count >= table.replicationFactor
+            planned.isPinned = row.isPinned || !isCalm
+            planned.isStuck = directory.leader(of: group) == nil || !hasMajority(row.voters) || isSound && !isCalm
+            return planned
+        }
+        for _ in groups.indices {
+            guard let (group, voters) = planner.nextVoters(nodes: nodes, groups: groups) else { break }
+            if hasMajority(voters) { return (group, voters) }
+            groups[Int(group.rawValue) - 1].isStuck = true
+        }
+        // Nobody can take these over, so the group goes on with fewer.
+        for group in groups where !group.isStuck {
+            let rest = group.voters.filter { members.contains($0) && !table.leaving.contains($0) }
+            let costsCopy = group.voters.contains { !rest.contains($0) && directory.isPresent($0) }
+            if costsCopy, !spares(beside: group.voters).isEmpty { continue }
+            if rest != group.voters, hasMajority(rest) { return (group.id, rest) }
+        }
+        return nil
+    }
+
+    // MARK: Added groups
+
+    /// The table with added groups one step nearer to service; nil if there is none to take. Group 0 refuses to make a
+    /// group visible that lacks definitions.
+    package func afterOpening() -> PlacementTable? {
+        var next = table
+        let counts = table.counts
+        if counts.serving < counts.visible, uninformed.isEmpty {
+            next.counts.serving = counts.visible
+        } else if counts.visible < counts.total, directory.leader(of: table.groups[counts.visible]) != nil {
+            next.counts.visible += 1
+        }
+        return next == table ? nil : next
+    }
+
+    /// Members whose searches might miss an instance in the newest groups, which therefore get none yet.
+    private var uninformed: [NodeID] {
+        members.filter { directory.report(of: $0)?.visibleGroups ?? 0 < table.counts.visible }
+    }
+
+    // MARK: For operators
+
+    /// What keeps the cluster from being as the table's settings want it, and will not pass by moves alone.
+    package var obstacles: [String] {
+        var found = table.groups.prefix(table.counts.visible).filter { directory.leader(of: $0) == nil }
+            .map { "group \($0) has no leader" }
+        let moves = plannedMoves
+        if table.isPaused, !moves.isEmpty { found.append("moves are paused; see 'thalweg cluster resume-moves'") }
+        if moves.isEmpty, table.rows.contains(where: { $0.voters.count < table.replicationFactor }) {
+            found.append("some groups have fewer than \(table.replicationFactor) replicas; add a node")
+        }
+        for node in members {
+            let held = table.rows.count { $0.voters.contains(node) }
+            if !isStaying(node), held > moves.count(where: { $0.from.contains(node) }) {
+                found.append("no node can take over the replicas of node \(node); add one with 'thalweg cluster join'")
+            } else if !directory.isPresent(node), isStaying(node) {
+                let seconds = (table.replaceAfter - directory.absence(of: node)) / 1_000
+                found.append("node \(node) is absent; it counts as lost in \(seconds) s")
+            }
+            if !directory.isPresent(node), table.counts.serving < table.counts.total {
+                found.append("new groups wait for node \(node); start it or remove it")
+            }
+        }
+        return found
+    }
+}
+
+extension PlacementPlanner {
+    /// The voters that a group has once the next move is over.
+    fileprivate func nextVoters(nodes: [Node], groups: [Group]) -> (GroupID, [NodeID])? {
+        var move = nextMove(nodes: nodes, groups: groups)
+        if case .addLearner(let id, let node)? = move {
+            let begun = groups.map { $0.id == id ? Group(id, voters: $0.voters, learners: [node], ready: [node]) : $0 }
+            move = nextMove(nodes: nodes, groups: begun)
+        }
+        func voters(_ id: GroupID) -> [NodeID] { groups.first { $0.id == id }?.voters ?? [] }
+        return switch move {
+        case .promote(let id, let node): (id, (voters(id) + [node]).sorted())
+        case .replace(let id, let old, let new): (id, (voters(id).filter { $0 != old } + [new]).sorted())
+        case .remove(let id, let node): (id, voters(id).filter { $0 != node })
+        case .addLearner, nil: nil
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package import Identifiers
+import Records
+package import StateMachine
+
+/// Where the groups of instances should be (`docs/internals/placement.md`). Group 0 keeps it. Where a group really is,
+/// its own log says; its leader closes the gap.
+package struct PlacementTable: Hashable, Sendable {
+    package struct Row: Hashable, Sendable {
+        /// The nodes that should have the group, sorted.
+        package var voters: [NodeID]
+        /// The nodes that an added group began on; empty for one that the cluster was founded with.
+        package var founders: [NodeID] = []
+        /// Whether an operator has put it there: then it moves only off nodes that are lost or drained.
+        package var isPinned = false
+
+        package init(voters: [NodeID], founders: [NodeID] = []) {
+            self.voters = voters.sorted()
+            self.founders = founders.sorted()
+        }
+    }
+
+    package static let replicationFactors = [3, 5]
+    /// From a second to thirty days, in milliseconds.
+    package static let replacementDelays: ClosedRange<Int64> = 1_000...2_592_000_000
+    private static let format: UInt8 = 1
+
+    /// 0 for one that was never stored.
+    package var version: Int64 = 0
+    package var counts: GroupCounts
+    /// One for each group, from group 1 on.
+    package var rows: [Row]
+    package var replicationFactor = 3
+    /// After so many milliseconds of silence a node's replicas are made anew elsewhere.
+    package var replaceAfter: Int64 = 300_000
+    /// No move begins by itself.
+    package var isPaused = false
+    /// Nodes that give up their replicas as far as others can take them.
+    package var draining: Set<NodeID> = []
+    /// Nodes that are being removed: they give up their replicas even if nobody can take them.
+    package var leaving: Set<NodeID> = []
+
+    /// The table of a cluster whose groups are where it was founded.
+    package init(voters: [[NodeID]]) {
+        counts = GroupCounts(founded: voters.count)
+        rows = voters.map { Row(voters: $0) }
+    }
+
+    package var groups: [GroupID] { GroupCounts.groups(rows.count) }
+
+    package subscript(group: GroupID) -> Row? {
+        get { rows.indices.contains(Int(group.rawValue) - 1) ? rows[Int(group.rawValue) - 1] : nil }
+        set { if let newValue { rows[Int(group.rawValue) - 1] = newValue } }
+    }
+
+    /// Whether an operator wants a node without replicas.
+    package func isVacating(_ node: NodeID) -> Bool { draining.contains(node) || leaving.contains(node) }
+
+    // MARK: Leaders
+
+    /// Who should lead each group, so that no node leads more of them than it has to.
+    package var leaders: [GroupID: NodeID] {
+        var leaders: [GroupID: NodeID] = [:]
+        // A matching by augmenting paths, in which each round lets every node lead one more.
+        for share in 1...max(1, rows.count) {
+            for group in groups where leaders[group] == nil {
+                var visited: Set<NodeID> = []
+                _ = seat(group, share: share, &leaders, &visited)
+            }
+        }
+        return leaders
+    }
+
+    private func seat(
+        _ group: GroupID,
+        share: Int,
+        _ leaders: inout [GroupID: NodeID],
+        _ visited: inout Set<NodeID>
+    ) -> Bool {
+        let candidates = (self[group]?.voters ?? []).filter { !isVacating($0) && !visited.contains($0) }
+        if let free = candidates.first(where: { node in leaders.values.count { $0 == node } < share }) {
+            leaders[group] = free
+            return true
+        }
+        visited.formUnion(candidates)
+        for other in groups {
+            guard let node = leaders[other], candidates.contains(node), seat(other, share: share, &leaders, &visited)
+            else { continue }
+            leaders[group] = node
+            return true
+        }
+        return false
+    }
+
+    // MARK: Stored form
+
+    /// All but the version and the counts, which the engine reads and stores beside it.
+    package var content: [UInt8] {
+        var writer = ByteWriter()
+        writer.write(Self.format)
+        writer.write(replicationFactor)
+        writer.write(replaceAfter)
+        writer.write(isPaused)
+        writer.write(nodes: draining.sorted())
+        writer.write(nodes: leaving.sorted())
+        for row in rows {
+            writer.write(nodes: row.voters)
+            writer.write(nodes: row.founders)
+            writer.write(row.isPinned)
+        }
+        return writer.bytes
+    }
+
+    /// - Throws: `DecodingFailure`.
+    package init(version: Int64, counts: GroupCounts, content: [UInt8]) throws {
+        var reader = ByteReader(content)
+        let format = try reader.byte()
+        guard format == Self.format else {
+            throw DecodingFailure("Expected a placement of format \(Self.format), but got \(format)")
+        }
+        self.version = version
+        self.counts = counts
+        replicationFactor = try reader.int()
+        replaceAfter = try reader.int64()
+        isPaused = try reader.bool()
+        draining = Set(try Membership.nodes(&reader))
+        leaving = Set(try Membership.nodes(&reader))
+        rows = try (0..<counts.total).map { _ in
+            var row = Row(voters: try Membership.nodes(&reader), founders: try Membership.nodes(&reader))
+            row.isPinned = try reader.bool()
+            return row
+        }
+        guard reader.isAtEnd, Self.replicationFactors.contains(replicationFactor),
+            Self.replacementDelays.contains(replaceAfter), rows.allSatisfy({ !$0.voters.isEmpty })
+        else { throw DecodingFailure("Expected a placement of \(counts.total) groups, but got other bytes") }
+    }
+}
+
+extension ByteWriter {
+    /// What `Membership.nodes` reads.
+    mutating func write(nodes: [NodeID]) {
+        write(UInt64(nodes.count))
+        for node in nodes { write(node.rawValue) }
+    }
+}

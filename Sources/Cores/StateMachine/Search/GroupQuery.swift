@@ -1,0 +1,223 @@
+package import Records
+
+/// What is read of one group, in a form that can go to a node that has it.
+package enum GroupQuery: Hashable, Sendable {
+    case search(SearchRequest)
+    case row(View, Key)
+    /// The file that a definition was deployed with.
+    case resource(Key)
+    case quarantines
+
+    /// What a query finds: the part that belongs to its kind.
+    package struct Result: Hashable, Sendable {
+        package var page = SearchPage(rows: [], totalItems: 0, hasMoreTotalItems: false)
+        package var resource: [UInt8]?
+        package var quarantines: [QuarantineRecord] = []
+
+        package init() {}
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .search(let request):
+            writer.write(UInt8(0))
+            request.write(to: &writer)
+        case .row(let view, let key):
+            writer.write(UInt8(1))
+            writer.write(view.name)
+            writer.write(key)
+        case .resource(let key):
+            writer.write(UInt8(2))
+            writer.write(key)
+        case .quarantines: writer.write(UInt8(3))
+        }
+    }
+
+    /// - Throws: `DecodingFailure`.
+    package init(from reader: inout ByteReader, _ catalogue: Catalogue) throws {
+        switch try reader.byte() {
+        case 0: self = .search(try SearchRequest(from: &reader, catalogue))
+        case 1: self = .row(try reader.view(catalogue), try reader.key())
+        case 2: self = .resource(try reader.key())
+        case 3: self = .quarantines
+        case let other: throw DecodingFailure("Expected a query of kind 0 to 3, but got \(other)")
+        }
+    }
+
+    /// Reads what another node has found.
+    ///
+    /// - Throws: `DecodingFailure`, also for rows that are not those of the view that was asked for.
+    package func result(from reader: inout ByteReader) throws -> Result {
+        let width =
+            switch self {
+            case .search(let request): request.view.fields.count
+            case .row(let view, _): view.fields.count
+            case .resource, .quarantines: 0
+            }
+        var result = Result()
+        result.page.rows = try reader.list { reader in
+            let values = try reader.values()
+            guard values.count == width, case .integer? = values.first else {
+                throw DecodingFailure("Expected a row of \(width) values with its key first, but got \(values.count)")
+            }
+            return ViewRow(values: values)
+        }
+        result.page.totalItems = Int(try reader.int32())
+        result.page.hasMoreTotalItems = try reader.bool()
+        result.resource = try reader.optional { try $0.byteArray() }
+        result.quarantines = try reader.list { try QuarantineRecord(from: &$0) }
+        return result
+    }
+}
+
+extension GroupQuery.Result {
+    package func write(to writer: inout ByteWriter) {
+        writer.write(UInt64(page.rows.count))
+        for row in page.rows { writer.write(values: row.values) }
+        writer.write(page.totalItems)
+        writer.write(page.hasMoreTotalItems)
+        writer.write(resource) { $0.write($1) }
+        writer.write(list: quarantines)
+    }
+}
+
+extension SearchRequest {
+    fileprivate func write(to writer: inout ByteWriter) {
+        writer.write(view.name)
+        filter.write(to: &writer)
+        writer.write(UInt64(sort.count))
+        for criterion in sort {
+            writer.write(criterion.field)
+            writer.write(criterion.isDescending)
+        }
+        switch position {
+        case .offset(let offset):
+            writer.write(UInt8(0))
+            writer.write(offset)
+        case .after(let values):
+            writer.write(UInt8(1))
+            writer.write(values: values)
+        case .before(let values):
+            writer.write(UInt8(2))
+            writer.write(values: values)
+        }
+        writer.write(limit)
+        writer.write(isOneOfSeveral)
+    }
+
+    fileprivate init(from reader: inout ByteReader, _ catalogue: Catalogue) throws {
+        let view = try reader.view(catalogue)
+        self.init(view: view, filter: try SearchFilter(from: &reader, of: view, catalogue, depth: 0))
+        sort = try reader.list { SearchSort(field: try $0.field(of: view), isDescending: try $0.bool()) }
+        switch try reader.byte() {
+        case 0: position = .offset(Int(try reader.int32()))
+        case 1: position = .after(try reader.values())
+        case 2: position = .before(try reader.values())
+        case let other: throw DecodingFailure("Expected a position of kind 0 to 2, but got \(other)")
+        }
+        limit = Int(try reader.int32())
+        isOneOfSeveral = try reader.bool()
+    }
+}
+
+extension SearchFilter {
+    private static let depthLimit = 32
+
+    fileprivate func write(to writer: inout ByteWriter) {
+        switch self {
+        case .all(let filters): Self.write(0, filters, to: &writer)
+        case .any(let filters): Self.write(1, filters, to: &writer)
+        case .compare(let field, let comparison, let values):
+            writer.write(UInt8(2))
+            writer.write(field)
+            writer.write(comparison.rawValue)
+            writer.write(values: values)
+        case .related(let view, let filter):
+            writer.write(UInt8(3))
+            writer.write(view.name)
+            filter.write(to: &writer)
+        case .element(let field, let values):
+            writer.write(UInt8(4))
+            writer.write(field)
+            writer.write(values: values)
+        case .inside(let key):
+            writer.write(UInt8(5))
+            writer.write(key)
+        case .tag(let tag):
+            writer.write(UInt8(6))
+            writer.write(tag)
+        }
+    }
+
+    private static func write(_ kind: UInt8, _ filters: [SearchFilter], to writer: inout ByteWriter) {
+        writer.write(kind)
+        writer.write(UInt64(filters.count))
+        for filter in filters { filter.write(to: &writer) }
+    }
+
+    fileprivate init(from reader: inout ByteReader, of view: View, _ catalogue: Catalogue, depth: Int) throws {
+        guard depth < Self.depthLimit else {
+            throw DecodingFailure("Expected a filter at most \(Self.depthLimit) deep, but got a deeper one")
+        }
+        switch try reader.byte() {
+        case 0: self = .all(try reader.list { try SearchFilter(from: &$0, of: view, catalogue, depth: depth + 1) })
+        case 1: self = .any(try reader.list { try SearchFilter(from: &$0, of: view, catalogue, depth: depth + 1) })
+        case 2:
+            let field = try reader.field(of: view)
+            self = .compare(field: field, try reader.enumeration(ComparisonOperator.self), values: try reader.values())
+        case 3:
+            let other = try reader.view(catalogue)
+            self = .related(other, try SearchFilter(from: &reader, of: other, catalogue, depth: depth + 1))
+        case 4: self = .element(field: try reader.field(of: view), values: try reader.values())
+        case 5: self = .inside(try reader.key())
+        case 6: self = .tag(try reader.string())
+        case let other: throw DecodingFailure("Expected a filter of kind 0 to 6, but got \(other)")
+        }
+    }
+}
+
+extension ByteWriter {
+    fileprivate mutating func write(values: [ViewValue]) {
+        write(UInt64(values.count))
+        for value in values {
+            switch value {
+            case .null: write(UInt8(0))
+            case .integer(let number):
+                write(UInt8(1))
+                write(number)
+            case .text(let text):
+                write(UInt8(2))
+                write(text)
+            }
+        }
+    }
+}
+
+extension ByteReader {
+    fileprivate mutating func values() throws -> [ViewValue] {
+        try list { reader -> ViewValue in
+            switch try reader.byte() {
+            case 0: return .null
+            case 1: return .integer(try reader.int64())
+            case 2: return .text(try reader.string())
+            case let other: throw DecodingFailure("Expected a value of kind 0 to 2, but got \(other)")
+            }
+        }
+    }
+
+    fileprivate mutating func view(_ catalogue: Catalogue) throws -> View {
+        let name = try string()
+        guard let view = catalogue.views.first(where: { $0.name == name }) else {
+            throw DecodingFailure("Expected a search that this version has, but got '\(name.prefix(64))'")
+        }
+        return view
+    }
+
+    fileprivate mutating func field(of view: View) throws -> Int {
+        let field = try int()
+        guard view.fields.indices.contains(field) else {
+            throw DecodingFailure("Expected one of the \(view.fields.count) fields of '\(view)', but got \(field)")
+        }
+        return field
+    }
+}

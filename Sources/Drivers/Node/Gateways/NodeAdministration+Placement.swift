@@ -1,0 +1,165 @@
+package import Gateway
+import Identifiers
+package import Outcomes
+import ProcessEngine
+import RaftCore
+import ReplicaCore
+
+/// What operators see of the placement, and do to it.
+extension NodeAdministration {
+    private static let pause = Duration.milliseconds(50)
+
+    package func placement() async -> PlacementView {
+        var view = PlacementView()
+        let survey = link == nil ? nil : groups.survey
+        let count = max(survey?.table.rows.count ?? 0, groups.placement.visibleCount)
+        view.groups = groups.possible[1...count].map { runner in
+            let members = survey?.directory[runner.group]?.members ?? runner.sight.members
+            var group = PlacementView.Group(runner.group)
+            (group.leader, group.voters, group.learners) = (runner.sight.leader, members.allVoters, members.learners)
+            group.isServing = runner.group.rawValue <= survey?.table.counts.serving ?? count
+            group.isPinned = survey?.table[runner.group]?.isPinned ?? false
+            return group
+        }
+        guard let survey else {
+            view.replicationFactor = view.groups.map(\.voters.count).max() ?? 1
+            view.nodes = await members().map { .init(NodeID($0.node), state: $0.isConnected ? "active" : "absent") }
+            if link != nil, groups.placement.isInUse { view.obstacles = ["node \(node) has no placement table yet"] }
+            return view
+        }
+        view.version = survey.table.version
+        view.replicationFactor = survey.table.replicationFactor
+        view.replaceAfterMilliseconds = survey.table.replaceAfter
+        view.isPaused = survey.table.isPaused
+        view.nodes = survey.members.map { .init($0, state: Self.state(of: $0, survey)) }
+        view.moves = survey.movesUnderWay.map { move in
+            var shown = PlacementView.Move(move.group, from: move.from, to: move.to, isUnderWay: true)
+            shown.behind = move.to.first.flatMap { survey.directory[move.group]?.lags[$0] }
+            return shown
+        }
+        view.moves += survey.plannedMoves.map { .init($0.group, from: $0.from, to: $0.to, isUnderWay: false) }
+        view.obstacles = survey.obstacles
+        if groups.leader(of: .cluster) == nil { view.obstacles.insert("group 0 has no leader: no move begins", at: 0) }
+        return view
+    }
+
+    private static func state(of node: NodeID, _ survey: PlacementSurvey) -> String {
+        if survey.table.leaving.contains(node) { return "leaving" }
+        if survey.table.draining.contains(node) { return "draining" }
+        guard let report = survey.directory.report(of: node) else { return survey.isLost(node) ? "lost" : "absent" }
+        return report.isFull ? "full" : "active"
+    }
+
+    package func changePlacement(_ change: PlacementChange, timeout: Duration) async -> RequestOutcome {
+        guard let link else {
+            return .impossible(reason: "this server runs alone: its groups are settled by its first start")
+        }
+        let deadline = ContinuousClock.now + timeout
+        if !groups.placement.isInUse {
+            let outcome = await beginPlacing(for: change, link.reach, until: deadline)
+            guard outcome == .done else { return outcome }
+        }
+        return await edit(until: deadline) { survey throws(PlacementRefusal) in
+            switch change {
+            case .grow(let total):
+                try survey.addGroup(upTo: total)
+                return survey.table.counts.total == total
+            case .move(let group, let old, let new): try survey.move(group, from: old, to: new)
+            case .drain(let node, let isOn): try survey.drain(node, isOn: isOn)
+            case .balance(let factor, let delay): try survey.balance(replicationFactor: factor, replaceAfter: delay)
+            case .pause(let isOn): survey.table.isPaused = isOn
+            }
+            return true
+        }
+    }
+
+    /// A cluster with one group gets its table when it is to have more.
+    private func beginPlacing(
+        for change: PlacementChange,
+        _ reach: MemberReach,
+        until deadline: ContinuousClock.Instant
+    ) async -> RequestOutcome {
+        guard case .grow(let total) = change, total > 1 else {
+            return .impossible(
+                reason: "this cluster has one group of instances, which is on every member; add more with "
+                    + "'thalweg cluster groups add' first"
+            )
+        }
+        let members = groups.membership.configuration.allMembers
+        guard members.allSatisfy(reach.includes), var table = groups.presentPlacement else {
+            return .impossible(reason: "all nodes must run while groups are added; see 'thalweg cluster status'")
+        }
+        // Whoever has made five voters wants to survive the loss of two.
+        if table.rows[0].voters.count >= 5 { table.replicationFactor = 5 }
+        let outcome = await groups.store(table, timeout: .seconds(10))
+        guard outcome == .done || outcome.isOutdated else { return outcome }
+        _ = await wait(until: deadline) { members.allSatisfy($0.directory.isPresent) }
+        return .done
+    }
+
+    /// Takes all replicas off a node that is to be removed; `done` once it has none.
+    func vacate(_ node: NodeID, timeout: Duration) async -> RequestOutcome {
+        let deadline = ContinuousClock.now + timeout
+        func held(_ survey: PlacementSurvey) -> [GroupID] {
+            survey.table.groups.filter { survey.needs($0, on: node) || survey.directory[$0] == nil }
+        }
+        if let survey = groups.survey, survey.table.isPaused, !held(survey).isEmpty {
+            return .impossible(
+                reason: "node \(node) has replicas, and moves are paused: 'thalweg cluster resume-moves'"
+            )
+        }
+        if groups.placement.table?.leaving.contains(node) != true {
+            let outcome = await edit(until: deadline) { survey throws(PlacementRefusal) in
+                try survey.dismiss(node)
+                return true
+            }
+            guard outcome == .done else { return outcome }
+        }
+        // Soon enough for whoever shows the progress.
+        if await wait(until: min(deadline, .now + .seconds(2)), { held($0).isEmpty }) != nil { return .done }
+        let rest = (groups.survey.map(held) ?? []).map { "\($0)" }.joined(separator: ", ")
+        return .tooEarly(reason: "node \(node) still has replicas (groups \(rest)); see 'thalweg cluster plan'")
+    }
+
+    /// Changes the table; if somebody else was first, changes what they have left.
+    ///
+    /// - Parameter change: says whether that was all.
+    private func edit(
+        until deadline: ContinuousClock.Instant,
+        _ change: (inout PlacementSurvey) throws(PlacementRefusal) -> Bool
+    ) async -> RequestOutcome {
+        var seen: Int64 = 0
+        var isDone = false
+        // Also after the last change, so that this node shows it to whoever asks next.
+        while var survey = await wait(until: deadline, { $0.table.version > seen }), !isDone {
+            seen = survey.table.version
+            let isAll: Bool
+            do { isAll = try change(&survey) } catch { return .impossible(reason: error.reason) }
+            let outcome = await groups.store(
+                survey.table,
+                timeout: max(.zero, ContinuousClock.now.duration(to: deadline))
+            )
+            guard outcome == .done || outcome.isOutdated else { return outcome }
+            isDone = isAll && outcome == .done
+        }
+        return isDone ? .done : .refused(reason: "node \(node) does not have the newest placement table; try again")
+    }
+
+    private func wait(
+        until deadline: ContinuousClock.Instant,
+        _ condition: (PlacementSurvey) -> Bool
+    ) async -> PlacementSurvey? {
+        while ContinuousClock.now < deadline, !Task.isCancelled {
+            if let survey = groups.survey, survey.isCurrent, condition(survey) { return survey }
+            try? await Task.sleep(for: Self.pause)
+        }
+        return nil
+    }
+}
+
+extension RequestOutcome {
+    /// Whether a table was refused because another one had taken its version.
+    fileprivate var isOutdated: Bool {
+        if case .answered(.rejected(let rejection)) = self { rejection.code == .alreadyExists } else { false }
+    }
+}

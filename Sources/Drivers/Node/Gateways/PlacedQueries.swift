@@ -1,0 +1,127 @@
+import ClusterTransport
+import Gateway
+import Identifiers
+import ProcessEngine
+import RaftCore
+import Records
+import ReplicaCore
+import Synchronization
+
+/// Reads one group, wherever it is: in this node's replica, or by asking a node that has one.
+struct PlacedQueries: Sendable {
+    /// How long a node is looked for that can answer, and how long one may take: for its read index and its search.
+    private static let patience = Duration.seconds(5)
+    private static let answerPatience = Duration.seconds(20)
+    /// What fits into a frame between nodes.
+    private static let byteLimit = 7 << 20
+    private static let codes: [QueryError.Code] = [.timeLimit, .unavailable, .invalid, .failed]
+
+    let base: NodeBase
+
+    func read(_ query: GroupQuery, in runner: GroupRunner, _ consistency: ReadConsistency) async throws
+        -> GroupQuery.Result
+    {
+        if !runner.isElsewhere {
+            do {
+                return try await readHere(query, in: runner, consistency)
+            } catch let error as QueryError {
+                // The replica may have moved away meanwhile.
+                guard error.code == .unavailable, runner.isElsewhere else { throw error }
+            }
+        }
+        return try await readElsewhere(query, in: runner, consistency)
+    }
+
+    private func readHere(
+        _ query: GroupQuery,
+        in runner: GroupRunner,
+        _ consistency: ReadConsistency
+    ) async throws -> GroupQuery.Result {
+        guard let pool = runner.readers.withLock({ $0?.pool }) else {
+            throw QueryError(.unavailable, "node \(base.node) has no replica of group \(runner.group)")
+        }
+        let own = GroupQueries(
+            runner: runner,
+            node: base.node,
+            link: base.link,
+            readers: pool,
+            threads: base.queryThreads,
+            damages: base.damages
+        )
+        var result = GroupQuery.Result()
+        switch query {
+        case .search(let request): result.page = try await own.search(request, consistency: consistency)
+        case .row(let view, let key):
+            if let row = try await own.row(view, key: key, consistency: consistency) { result.page.rows = [row] }
+        case .resource(let key): result.resource = try await own.definitionXML(key, consistency: consistency)
+        case .quarantines: result.quarantines = runner.view.withLock { $0.quarantines }
+        }
+        return result
+    }
+
+    // MARK: Asking others
+
+    private func readElsewhere(
+        _ query: GroupQuery,
+        in runner: GroupRunner,
+        _ consistency: ReadConsistency
+    ) async throws -> GroupQuery.Result {
+        guard let link = base.link else { preconditionFailure("a node that is alone has all groups") }
+        let payload = ForwardedRequest.query(group: runner.group, query, isStale: consistency == .stale).encoded()
+        let deadline = ContinuousClock.now + Self.patience
+        var reason = "no node that has it can be reached from node \(base.node)"
+        repeat {
+            let (sight, directory) = (runner.sight, base.groups.placement.directory.withLock { $0 })
+            // The leader is never behind.
+            let nodes = (sight.leader.map { [$0] } ?? []) + sight.members.voters.filter { $0 != sight.leader }
+            for node in nodes where directory.isPresent(node) && ContinuousClock.now < deadline {
+                do {
+                    if node == base.node { return try await readHere(query, in: runner, consistency) }
+                    let answer = try await link.request(payload, to: node, timeout: Self.answerPatience)
+                    return try Self.result(of: query, answer)
+                } catch let error as QueryError {
+                    guard error.code == .unavailable else { throw error }
+                    reason = error.reason
+                } catch {
+                    reason = "node \(node): \(error)"
+                }
+            }
+            guard consistency == .linearizable else { break }
+            try? await Task.sleep(for: .milliseconds(20))
+        } while ContinuousClock.now < deadline && !Task.isCancelled
+        throw QueryError(.unavailable, "group \(runner.group) cannot be read: \(reason)")
+    }
+
+    private static func result(of query: GroupQuery, _ bytes: [UInt8]) throws -> GroupQuery.Result {
+        var reader = ByteReader(bytes)
+        try ForwardedRequest.checkVersion(of: "an answer", &reader)
+        guard let code = try reader.optional({ try $0.int() }) else { return try query.result(from: &reader) }
+        throw QueryError(codes.indices.contains(code) ? codes[code] : .failed, try reader.string())
+    }
+
+    /// What another node is told. Nothing is passed on a second time.
+    func answer(_ query: GroupQuery, in runner: GroupRunner, _ consistency: ReadConsistency) async -> [UInt8] {
+        var writer = ByteWriter()
+        writer.write(ForwardedRequest.version)
+        do {
+            guard runner.view.withLock({ $0.membership.configuration.allVoters.contains(base.node) }) else {
+                throw QueryError(.unavailable, "node \(base.node) is no voter of it")
+            }
+            var full = writer
+            full.write(false)
+            try await readHere(query, in: runner, consistency).write(to: &full)
+            if full.bytes.count <= Self.byteLimit { return full.bytes }
+            throw QueryError(
+                .invalid,
+                "Expected a page of at most \(Self.byteLimit >> 20) MiB from group \(runner.group), which is on "
+                    + "another node, but it has \(full.bytes.count) bytes; ask for fewer rows"
+            )
+        } catch {
+            let failure = error as? QueryError ?? QueryError(.failed, "\(error)")
+            writer.write(true)
+            writer.write(Self.codes.firstIndex(of: failure.code) ?? Self.codes.count)
+            writer.write(failure.reason)
+            return writer.bytes
+        }
+    }
+}

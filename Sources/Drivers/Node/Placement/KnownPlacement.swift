@@ -1,0 +1,50 @@
+import Identifiers
+import ProcessEngine
+import ReplicaCore
+import Synchronization
+
+/// What this node knows of where groups should be and where they are.
+final class KnownPlacement: Sendable {
+    let directory = Mutex(GroupDirectory())
+    /// How many groups this node will search after a restart, whatever it learns until then.
+    let keptCount: Atomic<Int>
+    private let visible: Atomic<Int>
+    private let stored = Mutex<PlacementTable?>(nil)
+    private let founded: Int?
+
+    /// - Parameters:
+    ///   - founded: how many groups the cluster began with; nil for a node that learns that from the table.
+    ///   - visible: how many the data folder says there are.
+    init(founded: Int?, visible: Int) {
+        self.founded = founded
+        self.visible = Atomic(visible)
+        keptCount = Atomic(visible)
+    }
+
+    /// As this node's replica of group 0 has it.
+    var table: PlacementTable? { stored.withLock { $0 } }
+    /// How many groups may have instances.
+    var visibleCount: Int { visible.load(ordering: .relaxed) }
+    /// False for a cluster with one group of instances, which is on every member.
+    var isInUse: Bool { visibleCount > 1 || table != nil }
+
+    /// Nil while a node that has joined does not have the table.
+    var counts: GroupCounts? {
+        guard var counts = stored.withLock({ $0?.counts }) ?? founded.map(GroupCounts.init(founded:)) else {
+            return nil
+        }
+        counts.visible = visibleCount
+        counts.total = max(counts.total, counts.visible)
+        return counts
+    }
+
+    func see(groups count: Int) { visible.max(count, ordering: .relaxed) }
+
+    /// Takes what group 0 has committed.
+    func adopt(_ layout: ClusterLayoutRecord) throws {
+        guard layout.version != table?.version else { return }
+        let table = try PlacementTable(version: layout.version, counts: layout.counts, content: layout.content)
+        see(groups: table.counts.visible)
+        stored.withLock { $0 = table }
+    }
+}

@@ -1,0 +1,30 @@
+import Identifiers
+import Outcomes
+import ProcessEngine
+import RaftCore
+import ReplicaCore
+import Synchronization
+
+extension NodeGroups {
+    /// The members of the cluster.
+    var membership: Membership { cluster.view.withLock { $0.membership } }
+
+    /// Nil without a placement table.
+    var survey: PlacementSurvey? {
+        guard let table = placement.table else { return nil }
+        let directory = placement.directory.withLock { $0 }
+        return PlacementSurvey(table, members: membership.configuration.allMembers, directory: directory)
+    }
+
+    /// A first table, which has every group where it is; nil while that is not known.
+    var presentPlacement: PlacementTable? {
+        let voters = instances.map(\.sight.members.voters)
+        return voters.contains { $0.isEmpty } ? nil : PlacementTable(voters: voters)
+    }
+
+    /// Has group 0 take a table as the next version of the one that it was made from.
+    func store(_ table: PlacementTable, timeout: Duration) async -> RequestOutcome {
+        let layout = ClusterLayoutRecord(version: table.version + 1, counts: table.counts, content: table.content)
+        return await cluster.requests.ask(.command(.changeLayout(layout)), timeout: timeout)
+    }
+}

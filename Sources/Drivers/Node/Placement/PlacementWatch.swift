@@ -1,0 +1,125 @@
+import Identifiers
+import Logging
+import Outcomes
+import ProcessEngine
+import RaftCore
+import ReplicaCore
+import Synchronization
+
+/// Carries out the placement table (`docs/internals/placement.md`). Every node starts and releases its own replicas,
+/// every leader changes the members of its group, and the leader of group 0 writes the next move. `PlacementSurvey` and
+/// `MemberReconciler` decide; whatever fails is found again by the next look.
+actor PlacementWatch {
+    /// One of each runs at a time, and none waits for another.
+    private enum Job: Hashable {
+        case replica(GroupID)
+        case members(GroupID)
+        case count
+        case table
+    }
+
+    private static let interval = Duration.milliseconds(200)
+    private static let patience = Duration.seconds(3)
+    /// Milliseconds for which a replica stays after its group can do without it: queries in it end, and the other
+    /// members save that it is gone.
+    private static let grace: Int64 = 10_000
+
+    private let base: NodeBase
+    private let keeper: ReplicaKeeper
+    private var jobs: [Job: Task<Void, Never>] = [:]
+    private var spareSince: [GroupID: WallTime] = [:]
+    private var isStopped = false
+
+    init(_ base: NodeBase, keeper: ReplicaKeeper) {
+        self.base = base
+        self.keeper = keeper
+    }
+
+    func run() async {
+        while !isStopped {
+            if base.groups.placement.isInUse { look() }
+            try? await Task.sleep(for: Self.interval)
+        }
+    }
+
+    func stop() {
+        isStopped = true
+        for job in jobs.values { job.cancel() }
+        keeper.stop()
+    }
+
+    private func begin(_ job: Job, _ body: @escaping @Sendable () async throws -> Void) {
+        guard jobs[job] == nil else { return }
+        jobs[job] = Task {
+            do {
+                try await body()
+            } catch {
+                guard !isStopped else { return }
+                let metadata: Logger.Metadata = ["step": "\(job)", "error": "\(error)"]
+                base.logger.error("a step of the placement failed and will be repeated", metadata: metadata)
+                try? await Task.sleep(for: Self.patience)
+            }
+            jobs[job] = nil
+        }
+    }
+
+    private func look() {
+        let groups = base.groups
+        if groups.placement.visibleCount > groups.placement.keptCount.load(ordering: .relaxed) {
+            begin(.count) { [keeper] in try await keeper.keepCount() }
+        }
+        let survey = groups.survey
+        if groups.cluster.view.withLock({ $0.isReady }) {
+            let tables = survey.map { [$0.afterOpening(), $0.afterNextMove()] } ?? [groups.presentPlacement]
+            begin(.table) { [base] in await Self.store(firstOf: tables.compactMap { $0 }, after: survey?.table, base) }
+        }
+        guard let survey, survey.isCurrent else { return }
+        for runner in groups.possible.dropFirst().prefix(survey.table.rows.count) {
+            seeToReplica(runner, survey)
+            seeToMembers(runner, survey)
+        }
+    }
+
+    private static func store(firstOf tables: [PlacementTable], after old: PlacementTable?, _ base: NodeBase) async {
+        for table in tables {
+            guard await base.groups.store(table, timeout: patience) == .done else { continue }
+            for group in table.groups {
+                guard let before = old?[group]?.voters, let after = table[group]?.voters, before != after else {
+                    continue
+                }
+                base.logger.notice(
+                    "moves a group",
+                    metadata: ["group": "\(group)", "from": "\(before)", "to": "\(after)"]
+                )
+            }
+            return
+        }
+    }
+
+    private func seeToReplica(_ runner: GroupRunner, _ survey: PlacementSurvey) {
+        let (group, now) = (runner.group, base.clock.now)
+        let applied = runner.view.withLock { $0.appliedIndex }
+        let isSpare = runner.isHosted && survey.canSpare(group, on: base.node, applied: applied)
+        spareSince[group] = isSpare ? spareSince[group] ?? now : nil
+        if let since = spareSince[group], now - since >= Self.grace {
+            begin(.replica(group)) { [keeper] in try await keeper.release(runner) }
+        } else if !runner.isHosted, survey.needs(group, on: base.node) {
+            begin(.replica(group)) { [keeper] in try await keeper.host(runner, survey) }
+        }
+    }
+
+    private func seeToMembers(_ runner: GroupRunner, _ survey: PlacementSurvey) {
+        let (isReady, members) = runner.view.withLock { ($0.isReady, $0.membership.configuration) }
+        guard isReady, let wanted = survey.table[runner.group]?.voters else { return }
+        let reach = MemberReach(node: base.node, connected: Set(survey.members.filter(survey.directory.isPresent)))
+        let cluster = base.groups.membership
+        guard let step = MemberReconciler.step(from: members, to: wanted, reach: reach, address: cluster.address) else {
+            return
+        }
+        begin(.members(runner.group)) {
+            let outcome = await runner.requests.ask(step, timeout: Self.patience)
+            // A group takes no commands while it hands over, so one that finds no successor must not try all the time.
+            if case .transferLeadership = step, outcome != .done { try await Task.sleep(for: .seconds(10)) }
+        }
+    }
+}

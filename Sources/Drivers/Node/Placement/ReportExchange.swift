@@ -1,0 +1,89 @@
+import ClusterTransport
+import Identifiers
+import RaftCore
+import ReplicaCore
+import Synchronization
+
+/// Tells all nodes which groups this one leads, hears the same of them, and points requests for groups that are not
+/// here to their leaders. It never waits, and is silent in a cluster with one group of instances.
+final class ReportExchange: Sendable {
+    /// Milliseconds between two reports.
+    private static let interval: Int64 = 500
+
+    private let groups: NodeGroups
+    private let link: ClusterLink
+    private let clock: NodeClock
+    /// Held while a report is made and sent, so that reports leave in their order.
+    private let nextReport = Mutex(WallTime.min)
+
+    init(groups: NodeGroups, link: ClusterLink, clock: NodeClock) {
+        self.groups = groups
+        self.link = link
+        self.clock = clock
+    }
+
+    func tick() {
+        if clock.now >= nextReport.withLock({ $0 }) { report() }
+    }
+
+    func report() {
+        let placement = groups.placement
+        guard placement.isInUse else { return }
+        nextReport.withLock { next in
+            let now = clock.now
+            next = now + Self.interval
+            let report = NodeReport(
+                version: placement.table?.version ?? 0,
+                visibleGroups: placement.keptCount.load(ordering: .relaxed),
+                isFull: groups.cluster.view.withLock { $0.trouble != nil },
+                led: groups.hosted.compactMap(Self.report)
+            )
+            let members = groups.membership.configuration.allMembers
+            update { directory in
+                directory.note(report, from: link.node, now: now)
+                directory.tick(members: members, now: now)
+            }
+            let payload = ForwardedRequest.nodeReported(report).encoded()
+            for peer in link.reach.connected {
+                link.ask(payload, of: peer, timeout: .seconds(2), as: RequestTicket()) { _ in }
+            }
+        }
+    }
+
+    func heard(_ report: NodeReport, from node: NodeID) {
+        groups.placement.see(groups: report.visibleGroups)
+        update { $0.note(report, from: node, now: clock.now) }
+    }
+
+    func died(_ node: NodeID) { update { $0.died(node) } }
+
+    private static func report(of runner: GroupRunner) -> GroupReport? {
+        let view = runner.view.withLock { $0 }
+        guard view.isLeader, runner.group != .cluster else { return nil }
+        return GroupReport(
+            runner.group,
+            term: view.term,
+            index: view.appliedIndex,
+            members: view.membership.configuration,
+            lags: Dictionary(view.peers.map { ($0.id, view.commitIndex.distance(from: $0.match)) }) { $1 }
+        )
+    }
+
+    private func update(_ change: (inout GroupDirectory) -> Void) {
+        guard groups.placement.isInUse else { return }
+        let (table, node) = (groups.placement.table, link.node)
+        groups.placement.directory.withLock { directory in
+            change(&directory)
+            for runner in groups.possible.dropFirst() {
+                let (isLeader, voters) = runner.view.withLock { ($0.isLeader, $0.membership.configuration.voters) }
+                let members = directory[runner.group]?.members
+                // A replica that is still coming, or about to go, may be far behind and never hear of a leader.
+                let lists = [voters, table?[runner.group]?.voters, members?.voters]
+                let isHere = isLeader || lists.allSatisfy { $0?.contains(node) ?? true }
+                let leader = directory.leader(of: runner.group).flatMap { $0 == node ? nil : $0 }
+                let known = members ?? ClusterConfiguration(voters: table?[runner.group]?.voters ?? [])
+                runner.see(elsewhere: isHere ? nil : GroupSight(leader: leader, members: known))
+            }
+        }
+    }
+}

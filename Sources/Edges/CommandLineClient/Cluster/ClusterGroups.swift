@@ -1,0 +1,211 @@
+import ArgumentParser
+import JSON
+
+/// `cluster groups`: which nodes have which groups of instances.
+struct ClusterGroupsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "groups",
+        abstract: "List, add and move the groups that keep process instances.",
+        discussion: """
+            With more than one group, each is on three nodes, and the cluster spreads them over all its members by \
+            itself, one move at a time. Changes go on when the command that asked for them is interrupted.
+            """,
+        subcommands: [List.self, Add.self, Drain.self, Move.self, Balance.self],
+        defaultSubcommand: List.self
+    )
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show where each group is and what each node has.",
+            discussion: example("groups list --server http://10.0.0.1:8080")
+        )
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await common.perform { try $0.showGroups(await $0.placement()) }
+        }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Add groups to a running cluster.",
+            discussion: """
+                New groups get all definitions, then their share of new instances; running instances stay where they \
+                are. All nodes must run. This cannot be undone, and a cluster with more than one group does not \
+                support batch operations or the deletion of definitions yet.
+
+                \(example("groups add --total 6"))
+                """
+        )
+
+        @Option(help: ArgumentHelp("How many groups there are to be in all, at most 32.", valueName: "number"))
+        var total: Int
+        @OptionGroup var waiting: PlacementWaiting
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await waiting.change("groups", ["total": .integer(total)], common) { $0.creating.isEmpty }
+        }
+    }
+
+    struct Drain: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Move all replicas off a node.",
+            discussion: """
+                For long maintenance; a restart needs none. The node stays a member, keeps its part in group 0 and \
+                goes on taking requests. It gets no replicas until --undo.
+
+                \(example("groups drain --node 4"))
+                """
+        )
+
+        @Option(help: ArgumentHelp("The node's id.", valueName: "node"), transform: NodeArgument.argument)
+        var node: NodeArgument
+        @Flag(help: "Let the node have replicas again.")
+        var undo = false
+        @OptionGroup var waiting: PlacementWaiting
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await waiting.change("drain", ["nodeId": .integer(node.number), "isDraining": .bool(!undo)], common) {
+                undo ? $0.isSettled : $0.groups(on: node).isEmpty
+            }
+        }
+    }
+
+    struct Move: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Move one replica of a group to another node.",
+            discussion: """
+                The group is pinned afterwards: it moves only off nodes that are lost or drained, until "thalweg \
+                cluster groups balance". This also works while moves are paused.
+
+                \(example("groups move 2 --from 1 --to 4"))
+                """
+        )
+
+        @Argument(help: "The group's number.")
+        var group: Int
+        @Option(help: ArgumentHelp("The node that has it.", valueName: "node"), transform: NodeArgument.argument)
+        var from: NodeArgument
+        @Option(help: ArgumentHelp("The node that gets it.", valueName: "node"), transform: NodeArgument.argument)
+        var to: NodeArgument
+        @OptionGroup var waiting: PlacementWaiting
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let (old, new) = (JSONValue.integer(from.number), JSONValue.integer(to.number))
+            try await waiting.change("move", ["group": .integer(group), "from": old, "to": new], common) { placement in
+                if placement.isMoving(group) { return false }
+                if placement.groups(on: to).contains(group) { return true }
+                throw ClientFailure.refused("the move was given up: node \(to) is absent, drained or nearly full")
+            }
+        }
+    }
+
+    struct Balance: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Unpin all groups and spread them evenly; change the rules for that.",
+            discussion: example("groups balance --replicas 5 --replace-after 30m")
+        )
+
+        @Option(help: ArgumentHelp("Replicas of each group from now on: 3 or 5.", valueName: "number"))
+        var replicas: Int?
+        @Option(
+            help: ArgumentHelp("How long a node may be absent until its replicas are replaced.", valueName: "duration"),
+            transform: DurationArgument.argument
+        )
+        var replaceAfter: DurationArgument?
+        @OptionGroup var waiting: PlacementWaiting
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let factor = replicas.map { JSONValue.integer($0) }
+            let delay = replaceAfter.map { JSONValue.int($0.milliseconds) }
+            try await waiting.change(
+                "balance",
+                ["replicationFactor": factor, "replaceAfterMilliseconds": delay],
+                common
+            ) {
+                $0.isSettled
+            }
+        }
+    }
+}
+
+/// `cluster plan`.
+struct ClusterPlanCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "plan",
+        abstract: "Show which replicas are moving, which move next, and what is in the way.",
+        discussion: example("plan --wait 10m")
+    )
+
+    @Option(
+        help: ArgumentHelp("Wait so long for everything to be in place; fail if it is not.", valueName: "duration"),
+        transform: DurationArgument.argument
+    )
+    var wait: DurationArgument?
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await common.perform { try $0.showPlan(await $0.placement(within: wait) { $0.isSettled }) }
+    }
+}
+
+/// `cluster pause-moves`.
+struct ClusterPauseMovesCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "pause-moves",
+        abstract: "Let no replica begin to move, not even off a node that is lost.",
+        discussion: "A move that has begun goes on to its end.\n\n" + example("pause-moves")
+    )
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws { try await common.perform { try await $0.pauseMoves(true) } }
+}
+
+/// `cluster resume-moves`.
+struct ClusterResumeMovesCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "resume-moves",
+        abstract: "Let replicas move again.",
+        discussion: example("resume-moves")
+    )
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws { try await common.perform { try await $0.pauseMoves(false) } }
+}
+
+private func example(_ arguments: String) -> String {
+    "Example:\n  thalweg cluster \(arguments)\n\nWith --json the placement is printed as one JSON document."
+}
+
+/// Whether a command that changes the placement stays until the change is carried out.
+struct PlacementWaiting: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("How long to wait until it is carried out.", valueName: "duration"),
+        transform: DurationArgument.argument
+    )
+    var timeout = DurationArgument(milliseconds: 3_600_000)
+    @Flag(name: .customLong("no-wait"), help: "Return as soon as the cluster has taken it on.")
+    var isImpatient = false
+
+    fileprivate func change(
+        _ action: String,
+        _ members: KeyValuePairs<String, JSONValue?>,
+        _ common: CommonOptions,
+        until isDone: @escaping @Sendable (Placement) throws -> Bool
+    ) async throws {
+        let request = APIRequest.changePlacement(action, members.reduce(into: JSONFields()) { $0[$1.key] = $1.value })
+        try await common.perform { session in
+            _ = try await session.withProgress({ "changing the placement" }) {
+                try await session.connection.send(request)
+            }
+            try session.showGroups(await session.placement(within: isImpatient ? nil : timeout, until: isDone))
+        }
+    }
+}

@@ -1,0 +1,142 @@
+import JSON
+import Synchronization
+
+/// Where the groups are and where they go, as a server says it.
+struct Placement: Sendable {
+    let document: JSONValue
+
+    private func list(_ name: String) -> [JSONValue] { document.member(name)?.arrayValue ?? [] }
+
+    private static func nodes(_ names: String..., of item: JSONValue) -> [Int] {
+        names.flatMap { item.member($0)?.arrayValue ?? [] }.compactMap(\.integerValue)
+    }
+
+    private static func cell(_ name: String, of item: JSONValue) -> String {
+        let numbers = item.member(name)?.integerValue.map { [$0] } ?? nodes(name, of: item)
+        return numbers.isEmpty ? "-" : numbers.map { String($0) }.joined(separator: ",")
+    }
+
+    var isSettled: Bool { document.member("isSettled")?.boolValue ?? false }
+    /// The groups that do not serve yet.
+    var creating: [String] { list("groups").filter { $0.text("state") != "serving" }.map { $0.digits("group") } }
+    private var obstacles: [String] { list("obstacles").compactMap(\.stringValue).map { TerminalText.sanitized($0) } }
+    private var underWay: [JSONValue] { list("moves").filter { $0.text("state") == "moving" } }
+
+    func isMoving(_ group: Int) -> Bool { underWay.contains { $0.member("group")?.integerValue == group } }
+
+    func groups(on node: NodeArgument) -> [Int] {
+        list("groups").filter { Self.nodes("voters", "learners", of: $0).contains(node.number) }
+            .compactMap { $0.member("group")?.integerValue }
+    }
+
+    /// What is going on, in one line.
+    var progress: String {
+        let count = list("moves").count
+        let rest = "\(count) \(count == 1 ? "move" : "moves") to go"
+        if let move = underWay.first { return "moving group \(move.digits("group")); \(rest)" }
+        if let obstacle = obstacles.first { return obstacle }
+        if let group = creating.first { return "creating group \(group)" }
+        return count > 0 ? rest : "every group is where it should be"
+    }
+
+    var summary: [String] {
+        var rules = "\(document.digits("replicationFactor")) replicas of each group"
+        if let delay = document.member("replaceAfterMilliseconds")?.int64Value {
+            rules += "; an absent node is replaced after \(DurationArgument(milliseconds: delay))"
+        }
+        if document.member("isPaused")?.boolValue == true { rules += "; paused" }
+        return [progress] + obstacles.filter { $0 != progress } + [rules]
+    }
+
+    var groupTable: Table {
+        var table = Table([.number("GROUP"), .text("STATE"), .number("LEADER"), .key("VOTERS"), .key("LEARNERS")])
+        for group in list("groups") {
+            let state = group.text("state") + (group.member("isPinned")?.boolValue == true ? ", pinned" : "")
+            table.append(
+                [group.digits("group"), state] + ["leader", "voters", "learners"].map { Self.cell($0, of: group) }
+            )
+        }
+        return table
+    }
+
+    var nodeTable: Table {
+        var table = Table([.number("NODE"), .text("STATE"), .number("REPLICAS"), .number("LEADS")])
+        for node in list("nodes") {
+            table.append([node.digits("nodeId"), node.text("state"), node.digits("replicas"), node.digits("leads")])
+        }
+        return table
+    }
+
+    var moveTable: Table {
+        var table = Table([.number("GROUP"), .key("FROM"), .key("TO"), .number("BEHIND"), .text("STATE")])
+        for move in list("moves") {
+            table.append(["group", "from", "to", "behind"].map { Self.cell($0, of: move) } + [move.text("state")])
+        }
+        return table
+    }
+}
+
+extension Session {
+    /// The placement once `isDone` holds; without a time-out, as it is now.
+    func placement(
+        within timeout: DurationArgument? = nil,
+        until isDone: @escaping @Sendable (Placement) throws -> Bool = { _ in true }
+    ) async throws -> Placement {
+        let state = Mutex("asking \(connection.address.base)")
+        let start = ContinuousClock.now
+        return try await withProgress({ state.withLock { $0 } }) {
+            while true {
+                let placement = Placement(document: try await connection.send(.placement))
+                guard let timeout, try !isDone(placement) else { return placement }
+                guard ContinuousClock.now < start + timeout.duration else {
+                    throw ClientFailure.refused(
+                        "\(placement.progress) (waited \(timeout)); the cluster goes on, see \"thalweg cluster plan\""
+                    )
+                }
+                state.withLock { $0 = placement.progress }
+                try await Task.sleep(for: .milliseconds(250))
+            }
+        }
+    }
+
+    func showGroups(_ placement: Placement) throws { try show(placement, [placement.groupTable, placement.nodeTable]) }
+    func showPlan(_ placement: Placement) throws { try show(placement, [placement.moveTable]) }
+
+    private func show(_ placement: Placement, _ tables: [Table]) throws {
+        try show(placement.document) {
+            let shown = tables.map { ClusterView.styled($0, width: terminal.width, style: terminal.style) }
+            return placement.summary + shown.filter { !$0.isEmpty }.flatMap { [""] + $0 }
+        }
+    }
+
+    func pauseMoves(_ isPaused: Bool) async throws {
+        var body = JSONFields()
+        body["isPaused"] = .bool(isPaused)
+        try await connection.send(.changePlacement("pause", body))
+        try showPlan(await placement())
+    }
+
+    /// Removes a member, which the cluster puts off for as long as replicas move off it.
+    func remove(_ node: NodeArgument) async throws {
+        let state = Mutex("removing node \(node)")
+        let request = APIRequest.removeMember(node)
+        var attempt = 0
+        try await withProgress({ state.withLock { $0 } }) {
+            while true {
+                let response = try await connection.exchange(request)
+                switch ResponseJudgement(response, to: request) {
+                case .success: return
+                case .retry(let failure):
+                    attempt += 1
+                    guard attempt < RetryDelay.requestAttemptLimit else { throw failure }
+                    try await Task.sleep(for: RetryDelay.request.wait(after: attempt, jitter: .random(in: 0..<1)))
+                case .failure(let failure):
+                    let problem = Problem(response)
+                    guard problem.status == 409, problem.title == "NOT_CAUGHT_UP" else { throw failure }
+                    state.withLock { $0 = TerminalText.sanitized(problem.detail) }
+                    try await Task.sleep(for: .milliseconds(250))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+import Gateway
+import Identifiers
+import JSON
+import NIOHTTP1
+import ProcessEngine
+
+/// Which nodes have which groups, and changes of that. A change is answered when it is decided, not when it is over.
+enum PlacementRoutes {
+    static let routes = [
+        Route(.GET, "/thalweg/v1/cluster/placement", show),
+        Route(.POST, "/thalweg/v1/cluster/placement/groups") { call in
+            let total = try call.object(allowed: ["total"]).requiredInteger("total", in: 1...GroupCounts.limit)
+            return try await change(.grow(total: total), call)
+        },
+        Route(.POST, "/thalweg/v1/cluster/placement/move") { call in
+            let body = try call.object(allowed: ["group", "from", "to"])
+            let group = GroupID(try body.requiredInteger("group", in: 1...UInt32(GroupCounts.limit)))
+            return try await change(.move(group, from: node("from", body), to: node("to", body)), call)
+        },
+        Route(.POST, "/thalweg/v1/cluster/placement/drain") { call in
+            let body = try call.object(allowed: ["nodeId", "isDraining"])
+            return try await change(.drain(node("nodeId", body), isOn: body.bool("isDraining") ?? true), call)
+        },
+        Route(.POST, "/thalweg/v1/cluster/placement/balance") { call in
+            let body = try call.object(allowed: ["replicationFactor", "replaceAfterMilliseconds"], isRequired: false)
+            let factor = try body.integer("replicationFactor", in: 3...5)
+            let delay = try body.integer("replaceAfterMilliseconds", in: 0...Int64.max)
+            return try await change(.balance(replicationFactor: factor, replaceAfterMilliseconds: delay), call)
+        },
+        Route(.POST, "/thalweg/v1/cluster/placement/pause") { call in
+            let body = try call.object(allowed: ["isPaused"], isRequired: false)
+            return try await change(.pause(isOn: body.bool("isPaused") ?? true), call)
+        },
+    ]
+
+    private static func node(_ name: String, _ body: RequestObject) throws -> NodeID {
+        NodeID(try body.requiredInteger(name, in: AdministrationRoutes.nodeIDs))
+    }
+
+    private static func change(_ change: PlacementChange, _ call: Call) async throws -> Response {
+        let timeout = call.limits.administrationTimeout
+        try AdministrationRoutes.check(await call.backend.administration.changePlacement(change, timeout: timeout))
+        return .done()
+    }
+
+    @Sendable
+    private static func show(_ call: Call) async throws -> Response {
+        let view = await call.backend.administration.placement()
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("version", view.version)
+        writer.member("isSettled", view.isSettled)
+        writer.member("isPaused", view.isPaused)
+        writer.member("replicationFactor", view.replicationFactor)
+        writer.numberOrNull("replaceAfterMilliseconds", view.replaceAfterMilliseconds)
+        writer.objects("groups", view.groups) { writer, group in
+            writer.member("group", group.group.rawValue)
+            writer.member("state", group.isServing ? "serving" : "creating")
+            writer.numberOrNull("leader", group.leader?.rawValue)
+            writer.nodes("voters", group.voters)
+            writer.nodes("learners", group.learners)
+            writer.member("isPinned", group.isPinned)
+        }
+        writer.objects("nodes", view.nodes) { writer, node in
+            writer.member("nodeId", node.node.rawValue)
+            writer.member("state", node.state)
+            writer.member("replicas", view.groups.count { ($0.voters + $0.learners).contains(node.node) })
+            writer.member("leads", view.groups.count { $0.leader == node.node })
+        }
+        writer.objects("moves", view.moves) { writer, move in
+            writer.member("group", move.group.rawValue)
+            writer.nodes("from", move.from)
+            writer.nodes("to", move.to)
+            writer.member("state", move.isUnderWay ? "moving" : "planned")
+            writer.numberOrNull("behind", move.behind)
+        }
+        writer.stringsMember("obstacles", view.obstacles)
+        writer.endObject()
+        return .json(writer)
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func numberOrNull(_ name: String, _ number: (some FixedWidthInteger)?) {
+        if let number { member(name, number) } else { nullMember(name) }
+    }
+
+    fileprivate mutating func nodes(_ name: String, _ nodes: [NodeID]) {
+        key(name)
+        beginArray()
+        for node in nodes { int(node.rawValue) }
+        endArray()
+    }
+
+    fileprivate mutating func objects<Item>(
+        _ name: String,
+        _ items: [Item],
+        _ members: (inout JSONWriter, Item) -> Void
+    ) {
+        key(name)
+        beginArray()
+        for item in items {
+            beginObject()
+            members(&self, item)
+            endObject()
+        }
+        endArray()
+    }
+}

@@ -1,0 +1,50 @@
+package import Identifiers
+package import Records
+
+extension EngineCommands {
+    static let layouts: [any CommandKind.Type] = [Command.ChangeLayout.self]
+}
+
+extension Command {
+    /// Replaces the placement table, provided that the new one is the next version of it.
+    package static func changeLayout(_ layout: ClusterLayoutRecord) -> Command { Command(ChangeLayout(layout: layout)) }
+
+    struct ChangeLayout: Hashable, Sendable {
+        var layout = ClusterLayoutRecord.blank
+    }
+}
+
+extension Command.ChangeLayout: EngineCommand, FieldCoded {
+    static let number: UInt8 = 125
+    static let name = "CHANGE_PLACEMENT"
+    static let blank = Self()
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("version", &layout.version)
+        try visitor.field("counts", &layout.counts)
+        try visitor.blob("content", &layout.content)
+    }
+
+    var group: GroupID { EngineGroups.cluster }
+    var culprit: Culprit { .command(.command, name: "version \(layout.version) of the placement") }
+
+    func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
+        try execution.changeLayout(to: layout)
+        return .done
+    }
+}
+
+extension Answer {
+    /// The request's idempotency key has gone to a group that was added later, and this group has no receipt for it.
+    /// Nothing was done; the gateway asks there. Clients never see it.
+    package struct Redirection: AnswerKind {
+        package static let number: UInt8 = 51
+
+        package let group: GroupID
+
+        package init(to group: GroupID) { self.group = group }
+        package init(from reader: inout ByteReader) throws { group = try reader.group() }
+        package func write(to writer: inout ByteWriter) { writer.write(group) }
+        package var receipt: Receipt? { nil }
+    }
+}

@@ -1,0 +1,104 @@
+import Identifiers
+import Records
+
+/// How a group that is added to a running cluster comes to know what the others know (`docs/internals/placement.md`).
+extension Execution {
+    /// The definitions for a new group are queued by one command, whose events must fit into one entry.
+    private static var definitionLimit: Int { 10_000 }
+    /// So many transfers are sent to a group without waiting for its acknowledgement.
+    private static var window: Int64 { 16 }
+
+    func changeLayout(to layout: ClusterLayoutRecord) throws {
+        let known = try state.instanceGroups()
+        let present =
+            try state.clusterLayout() ?? ClusterLayoutRecord(version: 0, counts: GroupCounts(founded: known.count))
+        guard layout.version == present.version + 1 else {
+            throw Rejection(
+                .alreadyExists,
+                "Expected version \(present.version + 1) of the placement, but got \(layout.version): somebody else "
+                    + "has changed it meanwhile"
+            )
+        }
+        let (before, counts) = (present.counts, layout.counts)
+        guard counts.follows(before), counts.total <= before.total + 1, counts.visible <= before.total,
+            counts.serving <= before.visible
+        else {
+            throw Rejection(.invalidArgument, "Expected the step after \(before), but got \(counts)")
+        }
+        if counts.visible > before.visible {
+            // The first group passes signals on, so it has to know of the new ones.
+            try checkInformed([EngineGroups.instances] + known.prefix(counts.visible).dropFirst(before.visible))
+        }
+        try emit(LayoutChanged(layout))
+        if counts.total > before.total { try queueDefinitions(for: GroupID(UInt32(counts.total))) }
+        guard counts.total > before.total || counts.serving > before.serving else { return }
+        try tellAllGroups { .groups(counts, follows: $0) }
+    }
+
+    /// Deployments that a client still waits for do not count: they were promised to nobody yet.
+    private func checkInformed(_ groups: [GroupID]) throws {
+        for target in groups
+        where try state.outbox(targetGroup: target, limit: .max).contains(where: { $0.awaitingRequest == nil }) {
+            throw Rejection(
+                .invalidState,
+                "Expected group \(target) to have all definitions, but they are on their way"
+            )
+        }
+    }
+
+    /// One transfer for each deployment, so that none is larger than a deployment may be. Each deployment has used a
+    /// sequence, so these stay below the next one that all groups share.
+    private func queueDefinitions(for target: GroupID) throws {
+        var rest = try state.rows(DefinitionRecord.self).scan(limit: Self.definitionLimit + 1)[...]
+        guard rest.count <= Self.definitionLimit else {
+            throw Rejection(
+                .invalidState,
+                "Expected at most \(Self.definitionLimit) versions of process definitions to add a group, but the "
+                    + "cluster has more; that is not supported yet"
+            )
+        }
+        var sequence: Int64 = 0
+        while let deployment = rest.first?.deploymentKey {
+            let definitions = Array(rest.prefix { $0.deploymentKey == deployment })
+            rest = rest.dropFirst(definitions.count)
+            sequence += 1
+            let content = Transfer.definitions(definitions, resources: [])
+            try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
+        }
+    }
+
+    /// Sends something from the cluster's group to all groups of instances, under one sequence.
+    ///
+    /// - Parameter content: gets the last sequence that was sent to the group.
+    func tellAllGroups(_ content: (Int64) -> Transfer) throws {
+        let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
+        for target in try state.instanceGroups() {
+            let content = content(try state.lastSequence(sentTo: target))
+            try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
+        }
+        release(.outgoing)
+    }
+
+    /// Keeps a long queue of definitions moving: each acknowledgement makes room for one more.
+    func sendMore(to target: GroupID, after sequence: Int64) throws {
+        guard group == EngineGroups.cluster,
+            let next = try state.outboxRecord(targetGroup: target, sequence: sequence + Self.window)
+        else { return }
+        let content = try next.withResources(from: state).content
+        release(.forward(.receive(content, sourceGroup: group, sequence: next.sequence), to: target))
+    }
+
+    /// Where a request has to go whose idempotency key this group has handed on. Receipts were looked at before, and
+    /// from the hand-over on this group makes none for the key, so a request is never executed in two groups.
+    func redirection(of request: RequestID) throws -> Answer? {
+        guard case .client(_, let key) = request, let counts = try state.clusterLayout()?.counts else { return nil }
+        return counts.nextHome(ofKey: key, after: group).map { .content(Answer.Redirection(to: $0)) }
+    }
+}
+
+extension Transfer {
+    /// Whether this is the next one for a group that has received all up to `last`.
+    func comes(after last: Int64, as sequence: Int64) -> Bool {
+        if case .groups(_, let follows) = self { follows == last } else { sequence == last + 1 }
+    }
+}

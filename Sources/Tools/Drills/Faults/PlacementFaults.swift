@@ -1,0 +1,111 @@
+import Glibc
+import JSON
+import ProcessKit
+
+/// A cluster with several groups grows and shrinks, by the commands that an operator would use.
+extension FaultInjector {
+    private static let moveLimit = 150.0
+
+    /// A node that was not among the founders joins, and gets its share of the replicas.
+    func join(_ node: Int, _ record: inout FaultRecord) throws {
+        let member = self.cluster.member(node)
+        self.begin(&record)
+        let options = ["--data", member.data, "--certs", member.certificates] + self.cluster.listenOptions(node)
+        try self.operate(["join", "--address", self.cluster.network.peerAddress(node)] + options, without: node)
+        try self.cluster.start(node)
+        self.cluster.change(node) { $0.isInCluster = true }
+        try self.operate(["promote", String(member.id)], without: node)
+        self.awaitPlacement("node \(node + 1) has replicas", &record) { self.replicas(on: node, $0) > 0 }
+        try self.awaitReturn([node], &record)
+    }
+
+    /// A node gives up all replicas, deletes their files, and gets its share again.
+    func drain(_ plan: FaultPlan, _ node: Int, _ record: inout FaultRecord) throws {
+        let member = self.cluster.member(node)
+        let command = ["groups", "drain", "--node", String(member.id), "--no-wait"]
+        self.awaitPlacement("node \(node + 1) has replicas", &record) { self.replicas(on: node, $0) > 0 }
+        self.begin(&record)
+        try self.operate(command, without: node)
+        self.awaitPlacement("node \(node + 1) has none", &record) { self.replicas(on: node, $0) == 0 }
+        let isEmpty: Bool? = waitFor(seconds: Self.returnLimit, every: 0.2) {
+            let folders = Files.names(in: "\(member.data)/history").map { "\(member.data)/state/\($0)" }
+            return folders.allSatisfy { Files.names(in: $0).isEmpty } ? true : nil
+        }
+        record.prove("their files are gone", isEmpty == true)
+        self.last(plan.lasting)
+        try self.operate(command + ["--undo"], without: node)
+        self.awaitPlacement("it has replicas again", &record) { self.replicas(on: node, $0) > 0 }
+    }
+
+    /// A node that runs is removed, then stopped.
+    func retire(_ node: Int, _ record: inout FaultRecord) throws {
+        self.awaitPlacement("node \(node + 1) has replicas", &record) { self.replicas(on: node, $0) > 0 }
+        self.begin(&record)
+        self.cluster.change(node) { $0.isInCluster = false }
+        try self.operate(["remove", String(self.cluster.member(node).id)], without: node)
+        self.cluster.markUnwanted(node)
+        self.cluster.process(node)?.stop(seconds: 15)
+        self.awaitPlacement("node \(node + 1) has none", &record) { self.replicas(on: node, $0) == 0 }
+    }
+
+    /// A node is killed for good. Nobody does anything until its replicas are made anew; then it is removed.
+    func lose(_ plan: FaultPlan, _ node: Int, _ record: inout FaultRecord) throws {
+        let delay = "\(max(1, Int(plan.lasting)))s"
+        self.awaitPlacement("node \(node + 1) has replicas", &record) { self.replicas(on: node, $0) > 0 }
+        try self.operate(["groups", "balance", "--replace-after", delay, "--no-wait"], without: node)
+        let process = try self.running(node)
+        self.cluster.markUnwanted(node)
+        self.cluster.change(node) { $0.isInCluster = false }
+        self.begin(&record)
+        process.signal(SIGKILL)
+        record.prove("node \(node + 1) was killed", process.waitForEnd(seconds: 10) == .signaled(SIGKILL))
+        self.awaitPlacement("its replicas are on other nodes", &record) { self.replicas(on: node, $0) == 0 }
+        try self.operate(["remove", String(self.cluster.member(node).id)], without: node)
+    }
+
+    func addGroups(_ plan: FaultPlan, _ record: inout FaultRecord) throws {
+        record.target = "\(plan.total) groups in all"
+        record.nodes = []
+        self.begin(&record)
+        try self.operate(["groups", "add", "--total", String(plan.total), "--no-wait"], without: nil)
+        self.awaitPlacement("\(plan.total) groups serve", &record) { $0["groups"].arrayValue?.count == plan.total }
+        let areUsed: Bool? = waitFor(seconds: Self.returnLimit, every: 0.2) {
+            // A key begins with its group.
+            Set(self.ledger.acknowledgedInstances.map { (Int64($0) ?? 0) >> 51 }).count == plan.total ? true : nil
+        }
+        record.prove("each of them has instances", areUsed == true)
+    }
+
+    private func operate(_ arguments: [String], without node: Int?) throws {
+        guard let server = self.cluster.present.first(where: { $0 != node }) else {
+            throw DrillFailure("Expected another node in the cluster")
+        }
+        try self.cluster.run(["cluster"] + arguments + ["--server", self.cluster.addresses[server].description])
+    }
+
+    private func replicas(on node: Int, _ placement: JSONValue) -> Int {
+        let id = Int64(self.cluster.member(node).id)
+        return (placement["groups"].arrayValue ?? []).count { group in
+            (group["voters"].arrayValue ?? []).contains { $0.int64Value == id }
+        }
+    }
+
+    /// Proves that the cluster comes to rest with all replicas of every group, and that something holds then.
+    private func awaitPlacement(_ claim: String, _ record: inout FaultRecord, _ holds: (JSONValue) -> Bool) {
+        let began = self.stopwatch.seconds
+        var last = "no answer"
+        let isReached: Bool? = waitFor(seconds: Self.moveLimit, every: 0.2) {
+            guard !self.isAborted.value, let node = self.cluster.present.first else { return false }
+            let request = HTTPRequest.get("/thalweg/v1/cluster/placement")
+            guard let reply = try? HTTPConnection.send(request, to: self.cluster.addresses[node], timeoutSeconds: 5)
+            else { return nil }
+            last = reply.text
+            let placement = reply.json
+            let sizes = Set((placement["groups"].arrayValue ?? []).map { Int64($0["voters"].arrayValue?.count ?? 0) })
+            let isWhole = sizes == [placement["replicationFactor"].int64Value ?? 0]
+            return placement["isSettled"].boolValue == true && isWhole && holds(placement) ? true : nil
+        }
+        let detail = isReached == true ? "settled after \(Figures.seconds(self.stopwatch.seconds - began))" : last
+        record.prove("\(claim): \(detail)", isReached == true)
+    }
+}

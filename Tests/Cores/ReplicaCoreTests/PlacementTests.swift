@@ -1,0 +1,228 @@
+import Identifiers
+import RaftCore
+import Randomness
+import ReplicaCore
+import StateMachine
+import Testing
+
+/// Nodes that report, leaders that reconcile and a table that is planned, in rounds of a second. Changes of members
+/// take effect at once; the simulator has them with Raft beneath.
+private struct PlacedCluster {
+    var survey: PlacementSurvey
+    var actual: [ClusterConfiguration]
+    var down: Set<NodeID> = []
+    private var leaders: [NodeID]
+    private var round: UInt64 = 0
+
+    init(nodes: UInt64, founders: Int, groups: Int) {
+        let members = (1...nodes).map { NodeID($0) }
+        let voters = Array(repeating: Array(members.prefix(founders)), count: groups)
+        survey = PlacementSurvey(PlacementTable(voters: voters), members: members, directory: GroupDirectory())
+        actual = voters.map { ClusterConfiguration(voters: $0) }
+        leaders = voters.map { $0[0] }
+        report()
+    }
+
+    var loads: [Int] { survey.members.map { node in actual.count { $0.allMembers.contains(node) } } }
+    private func alive(_ place: Int) -> [NodeID] { actual[place].voters.filter { !down.contains($0) } }
+    private var led: [Int] { actual.indices.filter { alive($0).count * 2 > actual[$0].voters.count } }
+
+    mutating func run(_ rounds: Int) {
+        for _ in 0..<rounds {
+            report()
+            if let next = survey.afterNextMove() { survey.table = next }
+            for place in led { reconcile(place) }
+        }
+    }
+
+    private mutating func report() {
+        round += 1
+        let now = WallTime(Int64(round) * 1_000)
+        for place in led where !alive(place).contains(leaders[place]) { leaders[place] = alive(place)[0] }
+        for node in survey.members where !down.contains(node) {
+            let own = led.filter { leaders[$0] == node }.map { place in
+                GroupReport(GroupID(UInt32(place + 1)), term: 1, index: LogIndex(round), members: actual[place])
+            }
+            let report = NodeReport(version: 0, visibleGroups: survey.table.counts.visible, led: own)
+            survey.directory.note(report, from: node, now: now)
+        }
+        survey.directory.tick(members: survey.members, now: now)
+    }
+
+    private mutating func reconcile(_ place: Int) {
+        let (leader, wanted) = (leaders[place], survey.table.rows[place].voters)
+        let reach = MemberReach(node: leader, connected: Set(survey.members).subtracting(down))
+        var (voters, learners) = (Set(actual[place].voters), Set(actual[place].learners))
+        switch MemberReconciler.step(from: actual[place], to: wanted, reach: reach, address: { "node-\($0):1" }) {
+        case .transferLeadership?: leaders[place] = alive(place).first { $0 != leader } ?? leader
+        case .changeMembers(.addLearner(let node, _))?: learners.insert(node)
+        case .changeMembers(.promote(let node))? where !down.contains(node): voters.insert(node)
+        case .changeMembers(.replaceVoter(let old, let new))? where !down.contains(new):
+            voters.formSymmetricDifference([old, new])
+        case .changeMembers(.remove(let node))?:
+            (voters, learners) = (voters.subtracting([node]), learners.subtracting([node]))
+        default: break
+        }
+        #expect(voters.contains(leader), "a leader hands over before it goes")
+        actual[place] = ClusterConfiguration(voters: voters.sorted(), learners: learners.subtracting(voters).sorted())
+    }
+}
+
+@Suite struct PlacementTests {
+    private static func settled(nodes: UInt64 = 5) -> PlacedCluster {
+        var cluster = PlacedCluster(nodes: nodes, founders: 3, groups: Int(nodes))
+        cluster.run(50)
+        return cluster
+    }
+
+    @Test(arguments: [(5, 3), (5, 5), (7, 3), (7, 7)])
+    func `replicas and leaders end up evenly spread, by the moves that were planned`(nodes: Int, founders: Int) {
+        var cluster = PlacedCluster(nodes: UInt64(nodes), founders: founders, groups: nodes)
+        var foreseen = cluster.actual.map { Set($0.voters) }
+        for move in cluster.survey.plannedMoves {
+            foreseen[Int(move.group.rawValue) - 1].formSymmetricDifference(move.from + move.to)
+        }
+
+        cluster.run(70)
+
+        #expect(cluster.loads.allSatisfy { $0 == 3 }, "\(cluster.loads)")
+        #expect(cluster.actual.map { Set($0.voters) } == foreseen)
+        #expect(Set(cluster.survey.table.leaders.values).count == nodes)
+    }
+
+    @Test func `an absent node keeps its replicas until it counts as lost`() {
+        var cluster = Self.settled()
+        cluster.survey.table.replaceAfter = 20_000
+        let before = cluster.actual
+
+        cluster.down = [NodeID(2)]
+        cluster.run(19)
+        #expect(cluster.actual == before)
+        cluster.run(25)
+
+        #expect(cluster.loads[1] == 0 && cluster.actual.allSatisfy { $0.voters.count == 3 })
+    }
+
+    @Test func `a node that was cut off from most others takes nobody for lost`() {
+        var cluster = Self.settled()
+        cluster.survey.table.replaceAfter = 20_000
+
+        cluster.down = [NodeID(2), NodeID(3), NodeID(4)]
+        cluster.run(40)
+
+        #expect(!cluster.survey.isLost(NodeID(2)))
+    }
+
+    @Test func `a move to a node that dies is given up`() {
+        var cluster = PlacedCluster(nodes: 4, founders: 3, groups: 4)
+        cluster.run(1)
+        #expect(cluster.survey.movesUnderWay.map(\.to) == [[NodeID(4)]])
+
+        cluster.down = [NodeID(4)]
+        cluster.run(40)
+
+        #expect(cluster.loads == [4, 4, 4, 0] && cluster.survey.movesUnderWay.isEmpty)
+    }
+
+    @Test func `a group stays where an operator has put it, and nothing moves during a pause`() throws {
+        var cluster = PlacedCluster(nodes: 5, founders: 3, groups: 2)
+        cluster.survey.table.isPaused = true
+        for group in cluster.survey.table.groups { try cluster.survey.move(group, from: NodeID(1), to: NodeID(4)) }
+        cluster.run(10)
+        #expect(cluster.loads == [0, 2, 2, 2, 0] && cluster.survey.plannedMoves.isEmpty)
+
+        try cluster.survey.balance(replicationFactor: nil, replaceAfter: nil)
+        cluster.run(10)
+
+        #expect(cluster.loads == [0, 2, 2, 2, 0] && cluster.survey.plannedMoves.count == 2)
+    }
+
+    @Test func `one of three nodes cannot be drained, and is removed only while a majority remains`() throws {
+        var cluster = Self.settled(nodes: 3)
+        cluster.down = [NodeID(3)]
+        cluster.run(5)
+
+        #expect(throws: PlacementRefusal.self) { try cluster.survey.drain(NodeID(3), isOn: true) }
+        #expect(throws: PlacementRefusal.self) { try cluster.survey.dismiss(NodeID(2)) }
+        try cluster.survey.dismiss(NodeID(3))
+        cluster.run(10)
+
+        #expect(cluster.loads == [3, 3, 0])
+        #expect(cluster.survey.obstacles.contains { $0.contains("fewer than 3 replicas") })
+    }
+
+    @Test func `a removal waits for the node that has to take over`() throws {
+        var cluster = Self.settled(nodes: 4)
+        try cluster.survey.dismiss(NodeID(1))
+
+        cluster.down = [NodeID(4)]
+        cluster.run(60)
+
+        #expect(cluster.actual.allSatisfy { $0.voters.count == 3 } && cluster.loads[0] > 0)
+        #expect(throws: PlacementRefusal.self) { try cluster.survey.dismiss(NodeID(1)) }
+    }
+
+    @Test func `a replica is spare only when its leader says so and all voters are there`() throws {
+        var cluster = PlacedCluster(nodes: 4, founders: 3, groups: 1)
+        try cluster.survey.move(1, from: NodeID(3), to: NodeID(4))
+        #expect(!cluster.survey.canSpare(1, on: NodeID(3), applied: 1))
+
+        cluster.run(5)
+
+        #expect(cluster.survey.canSpare(1, on: NodeID(3), applied: 1))
+        #expect(!cluster.survey.canSpare(1, on: NodeID(3), applied: 99), "the report is older than the replica")
+        cluster.survey.directory.died(NodeID(2))
+        #expect(!cluster.survey.canSpare(1, on: NodeID(3), applied: 1))
+    }
+
+    @Test func `an added group gets no instances before every node searches it`() throws {
+        var cluster = Self.settled(nodes: 3)
+        try cluster.survey.addGroup(upTo: 4)
+        #expect(cluster.survey.afterOpening() == nil, "it has no leader")
+
+        cluster.survey.table.counts.visible = 4
+        cluster.down = [NodeID(3)]
+        cluster.run(1)
+        #expect(cluster.survey.afterOpening() == nil)
+        cluster.down = []
+        cluster.run(1)
+
+        #expect(cluster.survey.afterOpening()?.counts.serving == 4)
+    }
+
+    @Test func `a deposed leader's report does not replace its successor's`() {
+        var directory = GroupDirectory()
+        for (node, term) in [(2, 5), (1, 4)] as [(UInt64, Term)] {
+            let led = GroupReport(1, term: term, index: 9, members: ClusterConfiguration())
+            directory.note(NodeReport(version: 1, visibleGroups: 2, led: [led]), from: NodeID(node), now: 0)
+        }
+
+        #expect(directory.leader(of: 1) == NodeID(2))
+    }
+
+    @Test(arguments: 1...12 as ClosedRange<UInt64>)
+    func `whatever fails and whatever operators do, no group shrinks and all come to rest`(seed: UInt64) throws {
+        var random = SplitMix64(seed: seed)
+        var cluster = PlacedCluster(nodes: 6, founders: 3, groups: 4)
+        cluster.survey.table.replaceAfter = 5_000
+        for _ in 0..<30 {
+            let (node, other) = (cluster.survey.members[random.next(below: 6)], NodeID(1 + random.next() % 6))
+            switch random.next(below: 4) {
+            case 0: cluster.down = [node, other]
+            case 1: cluster.down.remove(node)
+            case 2: try? cluster.survey.drain(node, isOn: random.next(below: 2) == 0)
+            default: try? cluster.survey.move(cluster.survey.table.groups[random.next(below: 4)], from: node, to: other)
+            }
+            cluster.run(1 + random.next(below: 4))
+            #expect(cluster.actual.allSatisfy { $0.voters.count >= 3 })
+        }
+
+        cluster.down = []
+        cluster.survey.table.draining = []
+        try cluster.survey.balance(replicationFactor: nil, replaceAfter: nil)
+        cluster.run(40)
+
+        #expect(cluster.loads.allSatisfy { $0 == 2 }, "\(cluster.loads)")
+        #expect(cluster.survey.movesUnderWay.isEmpty && cluster.survey.obstacles.isEmpty)
+    }
+}

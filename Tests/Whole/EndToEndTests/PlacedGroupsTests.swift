@@ -1,0 +1,135 @@
+import Foundation
+import JSON
+import ProcessKit
+import Testing
+
+/// Clusters in which a node has only some of the groups, and clusters that get more groups.
+@Suite(.serialized, .timeLimit(.minutes(8))) struct PlacedGroupsTests {
+    private static let patience = Duration.seconds(90)
+    private static let search = HTTPRequest.post("/v2/process-instances/search", "{}")
+
+    /// Sends a request that may be repeated until it succeeds: on a busy machine leaders change.
+    @discardableResult
+    private func insist(_ request: HTTPRequest, at server: TestServer) async throws -> JSONValue {
+        try await eventually("success of \(request.path)", within: Self.patience) {
+            let reply = try await server.send(request)
+            try #require(reply.isSuccess || [503, 504].contains(reply.status), "\(reply)")
+            return reply.isSuccess ? reply.json : nil
+        }
+    }
+
+    private func deploy(at server: TestServer) async throws {
+        let file = try Locations.contents(Locations.example("one-task"))
+        try await insist(.deployment([("one-task.bpmn", file)]), at: server)
+    }
+
+    /// One instance for each number, which is its idempotency key.
+    private func create(_ numbers: Range<Int>, at server: TestServer) async throws -> [String] {
+        let body = JSONValue(members: ["processDefinitionId": .string("one-task")])
+        var keys: [String] = []
+        for number in numbers {
+            let request = HTTPRequest.post("/v2/process-instances", body, idempotencyKey: "order-\(number)")
+            keys.append(try await insist(request, at: server).text("processInstanceKey"))
+        }
+        return keys
+    }
+
+    private func instances(at server: TestServer) async throws -> [String] {
+        try await insist(Self.search, at: server).items.map { $0.text("processInstanceKey") }.sorted()
+    }
+
+    /// Runs `thalweg cluster …` until it succeeds, and returns the voters of each group.
+    @discardableResult
+    private func operate(_ command: String, _ cluster: TestCluster, node: Int) async throws -> [[Int]] {
+        try await eventually("success of cluster \(command)", within: Self.patience) {
+            let result = try await cluster.client("cluster \(command) --json".components(separatedBy: " "), node: node)
+            guard result.isSuccess else { return nil }
+            return try JSONParser.parse(Array(result.output.utf8))["groups"].arrayValue?.map { group in
+                (group["voters"].arrayValue ?? []).map { Int($0.int64Value ?? 0) }
+            }
+        }
+    }
+
+    private func restart(_ nodes: [Int], _ cluster: TestCluster) async throws {
+        for node in nodes { try await cluster[node].kill() }
+        for node in nodes { try await onOwnThread { try cluster[node].launch() } }
+    }
+
+    @Test func `a node serves a group that it has given up, and gets it back though nodes are killed`() async throws {
+        try await TestCluster.with(groups: 2, nodes: 4) { cluster in
+            try await restart([1, 2, 3, 4], cluster)
+            let voters = try await operate("plan --wait 30s", cluster, node: 1)[0]
+            let outsider = try #require((1...4).first { !voters.contains($0) })
+            try await deploy(at: cluster[outsider])
+            let keys = try await create(0..<8, at: cluster[outsider])
+            try await cluster.untilLogged(outsider, "released a replica")
+            #expect(Files.names(in: "\(cluster[outsider].data)/state/1").isEmpty)
+
+            try await restart([outsider], cluster)
+            #expect(try await instances(at: cluster[outsider]) == keys.sorted())
+            let row = try await insist(.get("/v2/process-instances/\(keys.min() ?? "")"), at: cluster[outsider])
+            try await insist(
+                .get("/v2/process-definitions/\(row.text("processDefinitionKey"))/xml"),
+                at: cluster[outsider]
+            )
+            let topology = try await cluster[outsider].call(.get("/v2/topology"))
+            #expect(topology["replicationFactor"].int64Value == 3)
+            #expect(topology["brokers"].arrayValue?.flatMap { $0["partitions"].arrayValue ?? [] }.count == 6)
+
+            for node in voters { try await cluster[node].kill() }
+            let refused = try await cluster[outsider].send(.get("/v2/process-instances/\(keys.min() ?? "")"))
+            #expect(refused.status == 503 && refused.text.contains("group 1 cannot be read"), "\(refused)")
+            let partial = try await cluster[outsider].call(.post(Self.search.path + "?consistency=stale", "{}"))
+            #expect(partial.items.count == 4 && partial["page"]["hasMoreTotalItems"].boolValue == true)
+            try await restart(voters, cluster)
+
+            let move = "groups move 1 --from \(voters[0]) --to \(outsider)"
+            try await operate(move + " --no-wait", cluster, node: voters[1])
+            try await restart([voters[0], outsider], cluster)
+            let after = try await operate(move + " --timeout 30s", cluster, node: voters[1])[0]
+
+            #expect(after == (voters.dropFirst() + [outsider]).sorted())
+            #expect(try await create(0..<8, at: cluster[voters[0]]) == keys)
+            for node in 1...4 { #expect(try await instances(at: cluster[node]) == keys.sorted(), "node \(node)") }
+        }
+    }
+
+    @Test func `a request that is repeated after groups were added gets its first answer`() async throws {
+        try await TestCluster.with { cluster in
+            try await cluster.start(1, 2, 3)
+            try await deploy(at: cluster[1])
+            let before = try await create(0..<10, at: cluster[1])
+
+            try await operate("groups add --total 3 --timeout 30s", cluster, node: 2)
+            var after: [String] = []
+            _ = try await eventually("instances in all groups", within: Self.patience) {
+                after += try await create(10 + after.count..<11 + after.count, at: cluster[3])
+                return Set(after.map { (Int64($0) ?? 0) >> 51 }) == [1, 2, 3] ? true : nil
+            }
+            try await restart([1, 2, 3], cluster)
+
+            #expect(try await create(0..<10 + after.count, at: cluster[2]) == before + after)
+            let total = try await insist(Self.search, at: cluster[1])["page"]["totalItems"].int64Value
+            #expect(total == Int64(10 + after.count))
+        }
+    }
+
+    @Test func `a server starts with more than eight groups`() async throws {
+        try await TestServer.with { server in
+            try await server.start(["--groups", "9"])
+
+            #expect(try await server.call(.get("/thalweg/v1/cluster/placement"))["groups"].arrayValue?.count == 9)
+        }
+    }
+
+    /// Without the limits of time, which a busy machine does not keep.
+    @Test(arguments: ["grow-3-to-5", "lose-node-of-5", "shrink-5-to-3", "add-groups-under-load"])
+    func `a drill about growing or shrinking passes in its short form`(name: String) async throws {
+        let lines = try #require(Files.text("\(Locations.package)/chaos/\(name).yaml")).split(separator: "\n")
+        let scenario = lines.filter { !$0.contains("recovery:") && !$0.contains("availability:") }
+
+        let (result, _, _) = try await ShortDrill.perform(scenario.joined(separator: "\n"), ["--short"])
+
+        #expect(result.ending == .exited(0), "\(result)")
+    }
+}
