@@ -85,6 +85,9 @@ let package = Package(
             providers: [.apt(["libzstd-dev"])]
         ),
 
+        // Loads libcurl when it is needed, and makes its calls, which take variable arguments.
+        .target(name: "CCurl", path: "Sources/CLibraries/CCurl"),
+
         // The console's pages, as bytes.
         .target(name: "CConsoleSite", path: "Sources/CLibraries/CConsoleSite"),
 
@@ -114,8 +117,20 @@ let package = Package(
             swiftSettings: optimised
         ),
         .target(
+            name: "Alarms",
+            dependencies: ["Identifiers", "Records", "StateMachine"],
+            path: "Sources/Modules/Alarms",
+            swiftSettings: settings
+        ),
+        .target(
+            name: "Health",
+            dependencies: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"],
+            path: "Sources/Cores/Health",
+            swiftSettings: settings
+        ),
+        .target(
             name: "InstalledModules",
-            dependencies: ["ClusterState", "Identifiers", "ProcessEngine", "StateMachine"],
+            dependencies: ["Alarms", "ClusterState", "Identifiers", "ProcessEngine", "StateMachine"],
             path: "Sources/Modules/InstalledModules",
             swiftSettings: optimised
         ),
@@ -167,6 +182,16 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "Channels",
+            dependencies: [
+                "Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON",
+                .product(name: "Subprocess", package: "swift-subprocess"),
+                .product(name: "SystemPackage", package: "swift-system"),
+            ],
+            path: "Sources/Edges/Channels",
+            swiftSettings: settings
+        ),
+        .target(
             name: "ClusterCertificates",
             dependencies: ["COpenSSL"],
             path: "Sources/Edges/ClusterCertificates",
@@ -200,15 +225,15 @@ let package = Package(
         ),
         .target(
             name: "Gateway",
-            dependencies: ["Comparison", "Identifiers", "Outcomes", "ProcessEngine"],
+            dependencies: ["Alarms", "Comparison", "Health", "Identifiers", "Outcomes", "ProcessEngine"],
             path: "Sources/Cores/Gateway",
             swiftSettings: settings
         ),
         .target(
             name: "HTTPAPI",
             dependencies: [
-                "Comparison", "Console", "Gateway", "Identifiers", "InstalledModules", "JSON", "Outcomes",
-                "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+                "Alarms", "Comparison", "Console", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON",
+                "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
             ],
             path: "Sources/Edges/HTTPAPI",
             swiftSettings: settings
@@ -246,9 +271,10 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
-                "BPMNModel", "BPMNParsing", "ClusterCertificates", "ClusterTransport", "Comparison", "FEEL", "Gateway",
-                "Identifiers", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
-                "Records", "ReplicaCore", "SQLite", "StateStore", logging, nioPosix,
+                "Alarms", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates", "ClusterTransport",
+                "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON", "Outcomes",
+                "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore", logging,
+                nioPosix,
             ],
             path: "Sources/Drivers/Node",
             swiftSettings: settings
@@ -324,8 +350,8 @@ let package = Package(
         .testTarget(
             name: "ProcessEngineTests",
             dependencies: [
-                "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "InstalledModules", "ProcessEngine",
-                "Randomness", "Records", "SQLite", "StateStore",
+                "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "InstalledModules",
+                "ProcessEngine", "Randomness", "Records", "SQLite", "StateStore",
             ],
             path: "Tests/Modules/ProcessEngineTests",
             exclude: ["Golden", "Models"],
@@ -368,9 +394,9 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "BPMNModel", "BPMNParsing", "Checksum", "ClusterTransport", "FEEL", "HTTPAPI", "Identifiers",
-                "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
-                "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
+                "Alarms", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL", "HTTPAPI",
+                "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
+                "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
             ],
             path: "Tests/Whole/FuzzTests",
             exclude: ["Findings"],
@@ -380,6 +406,18 @@ let package = Package(
             name: "DrillsTests",
             dependencies: ["Drills", "JSON", "ProcessKit", "Randomness"],
             path: "Tests/Tools/DrillsTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "HealthTests",
+            dependencies: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"],
+            path: "Tests/Cores/HealthTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "ChannelsTests",
+            dependencies: ["Channels", "Health"],
+            path: "Tests/Edges/ChannelsTests",
             swiftSettings: settings
         ),
         .testTarget(
@@ -488,8 +526,8 @@ let package = Package(
         .testTarget(
             name: "StateStoreTests",
             dependencies: [
-                "BPMNModel", "ClusterState", "Comparison", "Identifiers", "JSON", "PlainState", "ProcessEngine",
-                "Randomness", "Records", "SQLite", "SimulatedDisk", "StateStore",
+                "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "JSON", "PlainState",
+                "ProcessEngine", "Randomness", "Records", "SQLite", "SimulatedDisk", "StateStore",
             ],
             path: "Tests/Edges/StateStoreTests",
             swiftSettings: settings

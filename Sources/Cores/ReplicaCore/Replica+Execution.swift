@@ -264,6 +264,7 @@ extension Replica {
                 openBatches[last].outcome.add(batch.outcome)
                 openBatches[last].taken += batch.taken
             } else {
+                statistics.rejections += UInt64(batch.outcome.rejections)
                 try release(batch.outcome)
             }
             return !queue.isEmpty || hasReady

@@ -19,7 +19,8 @@ struct ClusterParts: Sendable {
         _ settings: ClusterSettings,
         _ base: NodeBase,
         _ files: GroupFiles,
-        _ right: LeadershipRight
+        _ right: LeadershipRight,
+        _ monitor: HealthRunner
     ) throws {
         let (folder, logger) = (base.folder, base.logger)
         guard let link = base.link else { preconditionFailure("a member of a cluster has a way to the others") }
@@ -49,6 +50,7 @@ struct ClusterParts: Sendable {
                 groups: base.groups,
                 snapshots: snapshots,
                 blame: base.blame,
+                monitor: monitor,
                 comparison: base.comparisonAnswers,
                 queries: PlacedQueries(base: base),
                 reports: base.reports,

@@ -1,3 +1,4 @@
+import Alarms
 import Gateway
 import Identifiers
 import Logging
@@ -37,6 +38,9 @@ final class GroupLoop {
     private var lastGiven: WallTime = 0
     /// As of which entry the placement table was read.
     private var placementIndex = LogIndex.zero
+    private var lastLeader: NodeID?
+    /// Of the state that the alarms were last read from.
+    private var alarmsRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
 
     private var replica: Replica { host.replica }
 
@@ -169,7 +173,7 @@ final class GroupLoop {
     private func perform(_ action: HostAction, _ results: inout [HostInput]) throws {
         switch action {
         case .replica(let action): perform(action)
-        case .write(let work): results.append(try files.write(work))
+        case .write(let work): results.append(try write(work))
         case .checkpoint: files.beginCheckpoint()
         case .survey:
             let needed = (history: runner.historyIndex.withLock { $0 }, held: connections.heldIndex(runner.group))
@@ -211,11 +215,40 @@ final class GroupLoop {
         }
     }
 
+    private func write(_ work: LogWork) throws -> HostInput {
+        // Putting a snapshot in place may take long on a healthy disk.
+        guard work.append.snapshot == nil else { return try files.write(work) }
+        let vitals = runner.vitals
+        if vitals.isReplicationPaused.load(ordering: .relaxed), replica.role != .leader, !work.append.entries.isEmpty {
+            return .noSpace("replication is paused until more space is free")
+        }
+        vitals.writeMark.wrappingAdd(1, ordering: .relaxed)
+        defer { vitals.writeMark.wrappingAdd(1, ordering: .relaxed) }
+        return try files.write(work)
+    }
+
+    /// Only what is committed: an open batch has its effects in the state.
+    private func publishAlarms() {
+        guard !replica.hasOpenBatch, replica.damage == nil else { return }
+        if alarmsRead != (replica.appliedIndex, files.generation) {
+            // What cannot be read is found by the scan; the last alarms stay until then.
+            guard let book = try? AlarmBook(reading: files.state) else { return }
+            alarmsRead = (replica.appliedIndex, files.generation)
+            runner.vitals.alarms.withLock { $0.book = book }
+        }
+        if replica.isReady { runner.vitals.alarms.withLock { [term = replica.term] in $0.ledTerm = term } }
+    }
+
     private func publish() {
+        if runner.group == .cluster { publishAlarms() }
         let (leader, members) = (replica.leader, replica.latestMembership.configuration)
         let isNews = leader != known.leader || members != known.members
         if isNews {
             known = (leader, members)
+            if let leader, let lastLeader, leader != lastLeader {
+                runner.vitals.leaderChanges.wrappingAdd(1, ordering: .relaxed)
+            }
+            lastLeader = leader ?? lastLeader
             runner.see(own: GroupSight(leader: leader, members: members))
         }
         runner.view.withLock { snapshot in

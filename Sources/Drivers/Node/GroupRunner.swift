@@ -18,6 +18,7 @@ final class GroupRunner: Sendable {
     let comparison = ComparisonDesk()
     /// What the group's leaders have let this node know.
     let signs = LeaderSigns()
+    let vitals = GroupVitals()
     let view = Mutex(GroupView())
     /// Nil without a replica, and for a group without instances.
     let readers = Mutex<GroupReaders?>(nil)

@@ -8,6 +8,8 @@ package struct NodeConfiguration: Sendable {
     /// What other parts of the cluster and clients are told; not what is listened on.
     package var host: String
     package var version: String
+    /// The file with channels and thresholds for alarms.
+    package var alarmsFile: String?
     /// Milliseconds that the node takes its time to be ahead of the wall clock (`NodeClock`).
     package var clockAhead: Int64
     /// For tests: whether clients may move the time on.
@@ -30,6 +32,7 @@ package struct NodeConfiguration: Sendable {
         historyRetention: Duration,
         host: String,
         version: String,
+        alarmsFile: String? = nil,
         clockAhead: Int64 = 0,
         clockMayBeMoved: Bool = false,
         instanceBudget: InstanceBudget = .standard,
@@ -43,6 +46,7 @@ package struct NodeConfiguration: Sendable {
         self.historyRetention = historyRetention
         self.host = host
         self.version = version
+        self.alarmsFile = alarmsFile
         self.clockAhead = clockAhead
         self.clockMayBeMoved = clockMayBeMoved
         self.instanceBudget = instanceBudget

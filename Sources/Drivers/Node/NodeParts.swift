@@ -20,6 +20,8 @@ struct NodeParts: Sendable {
     private let placement: PlacementWatch?
     let timeWatch: TimeWatch
     let scan: FileScan
+    let monitor: HealthRunner
+    let sensors: HealthSensors
     private let hostWatch: HostWatch
 
     /// Opens everything and starts all threads. When this fails nothing holds the folder any more: whoever calls may
@@ -61,7 +63,8 @@ struct NodeParts: Sendable {
         let sources = opened.map { ($0.group, $0.source) }
         let files = GroupFiles(Dictionary(uniqueKeysWithValues: sources), damages: base.damages)
         let right = LeadershipRight(runners: groups.possible, isClockKnown: settings == nil)
-        let cluster = try settings.map { try ClusterParts($0, base, files, right) }
+        let monitor = try HealthRunner(base, right: right)
+        let cluster = try settings.map { try ClusterParts($0, base, files, right, monitor) }
         let connections = Self.connections(base, cluster, right)
         ticker.start()
         for (runner, group) in zip(runners, opened) {
@@ -73,6 +76,7 @@ struct NodeParts: Sendable {
         self.files = files
         self.cluster = cluster
         self.ticker = ticker
+        self.monitor = monitor
         placement = cluster.map {
             PlacementWatch(base, keeper: ReplicaKeeper(base, starter, files, $0, connections, right))
         }
@@ -85,6 +89,7 @@ struct NodeParts: Sendable {
         (timeWatch, hostWatch) = Self.watches(base.configuration, folder, base.clock, groups.possible, right, logger)
         let pace = FileScan.Pace(secondsBetweenPasses: base.configuration.scanInterval)
         scan = FileScan(log: base.log, sources: { files.all }, damages: base.damages, logger: logger, pace: pace)
+        sensors = HealthSensors(base, files: files, timeWatch: timeWatch, certificates: settings?.certificates)
     }
 
     /// Once everything is open.
@@ -102,11 +107,15 @@ struct NodeParts: Sendable {
         for runner in base.groups.instances { files.tellDamages(of: runner.group) }
         scan.start()
         if let placement { Task { await placement.run() } }
+        sensors.start()
+        monitor.start(sensors)
     }
 
     /// Ends everything in order: no more commands, the batch in work, the history, the links, the files.
     func stop() async {
         await placement?.stop()
+        monitor.stop()
+        sensors.stop()
         scan.stop()
         cluster?.health.stop()
         hostWatch.stop()

@@ -18,9 +18,10 @@ final class SpaceWatch: Sendable {
     }
 
     func look() {
-        guard let (available, total) = folder.space(),
-            let verdict = limit.withLock({ $0.look(available: available, total: total) })
-        else { return }
+        guard let (available, total) = folder.space() else { return }
+        let (verdict, isPaused) = limit.withLock { ($0.look(available: available, total: total), $0.pausesReplication) }
+        for runner in runners { runner.vitals.isReplicationPaused.store(isPaused, ordering: .relaxed) }
+        guard let verdict else { return }
         right.set(.space, isRaised: verdict.isNearlyFull)
         for runner in runners { runner.setTrouble(verdict.trouble) }
         if verdict.isNearlyFull {

@@ -12,6 +12,7 @@ package final class ThalwegNode: Sendable {
     package let commands: NodeCommands
     package let queries: NodeQueries
     package let status: NodeStatus
+    package let health: NodeHealth
     package let administration: NodeAdministration
     private let parts: NodeParts
     private let port = KnownPort()
@@ -23,6 +24,7 @@ package final class ThalwegNode: Sendable {
         let base = parts.base
         self.parts = parts
         self.logger = logger
+        health = NodeHealth(runner: parts.monitor, sensors: parts.sensors, groups: base.groups)
         commands = NodeCommands(groups: base.groups)
         queries = NodeQueries(placed: PlacedQueries(base: base))
         status = NodeStatus(
@@ -107,11 +109,15 @@ package final class ThalwegNode: Sendable {
         do {
             try cluster.checkCertificate()
             try cluster.link.reloadCertificates()
+            parts.sensors.readCertificates()
             logger.notice("the certificates were read anew")
         } catch {
             logger.error("the certificates cannot be used; the present ones stay", metadata: ["error": "\(error)"])
         }
     }
+
+    /// Reads the settings for alarms again; if they cannot be used, the present ones stay.
+    package func reloadAlarmSettings() { parts.monitor.reloadSettings() }
 
     /// Hands the groups that this node leads to others, and waits for that a little.
     package func handOver() async {

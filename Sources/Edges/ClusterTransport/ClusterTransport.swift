@@ -263,13 +263,13 @@ package final class ClusterTransport: Sendable {
 
     /// What is known about each peer, ordered by node; empty after `stop`.
     package func status() async -> [TransportPeerStatus] {
-        await withCheckedContinuation { continuation in
-            let isPosted = self.loop.post { core in
-                let peers = core.peers.values.map(\.status)
-                continuation.resume(returning: peers.sorted { $0.node < $1.node })
-            }
-            if !isPosted { continuation.resume(returning: []) }
-        }
+        await withCheckedContinuation { continuation in self.status { continuation.resume(returning: $0) } }
+    }
+
+    /// The same for a caller that is no task: `finish` is called once, and must return at once.
+    package func status(finish: @escaping @Sendable ([TransportPeerStatus]) -> Void) {
+        let isPosted = self.loop.post { core in finish(core.peers.values.map(\.status).sorted { $0.node < $1.node }) }
+        if !isPosted { finish([]) }
     }
 
     /// Says goodbye to the peers, so that they do not take it for a crash, and closes everything. Returns when it is

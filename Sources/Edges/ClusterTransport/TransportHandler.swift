@@ -126,4 +126,8 @@ package struct TransportPeerStatus: Hashable, Sendable {
     package var receivedBytes: UInt64
     /// Messages to it that were dropped.
     package var droppedMessages: UInt64
+    /// Whether it is not connected and its port has refused a connection since.
+    package var isPortRefused: Bool
+    /// Whether it announced its stop and has not connected since.
+    package var hasSaidGoodbye: Bool
 }

@@ -10,6 +10,8 @@ package enum ClientCommands {
     package static var subcommands: [any ParsableCommand.Type] {
         [
             StatusCommand.self,
+            TopCommand.self,
+            AlarmsCommand.self,
             LintCommand.self,
             DeployCommand.self,
             ProcessesCommand.self,

@@ -17,6 +17,7 @@ package enum HTTPAPI {
         commands: any CommandGateway,
         queries: any QueryGateway,
         status: any StatusGateway,
+        health: (any HealthGateway)? = nil,
         administration: any ClusterAdministration,
         logger: Logger,
         onServerRunning: @escaping @Sendable (Int) async -> Void = { _ in }
@@ -26,6 +27,7 @@ package enum HTTPAPI {
             commands: commands,
             queries: queries,
             status: status,
+            health: health,
             administration: administration,
             configuration: configuration,
             metrics: HTTPMetrics(routes: routes)
@@ -54,7 +56,7 @@ package enum HTTPAPI {
             + ElementInstanceRoutes.routes + JobRoutes.routes + MessageRoutes.routes + SignalRoutes.routes
             + ConditionRoutes.routes + IncidentRoutes.routes + InstanceChangeRoutes.routes + ResourceRoutes.routes
             + InstanceViewRoutes.routes + ElementStatisticsRoutes.routes + WaitStateRoutes.routes
-            + ExpressionRoutes.routes + BatchRoutes.routes
+            + ExpressionRoutes.routes + BatchRoutes.routes + AlarmRoutes.routes + NodeRoutes.routes
             + VariableRoutes.routes + UserTaskRoutes.routes + ClusterRoutes.routes + AdministrationRoutes.routes
             + PlacementRoutes.routes
             + ComparisonRoutes.routes + QuarantineRoutes.routes + OperationRoutes.routes + UnsupportedRoutes.routes

@@ -1,3 +1,4 @@
+import Alarms
 import ClusterState
 package import Identifiers
 package import ProcessEngine
@@ -5,7 +6,7 @@ package import StateMachine
 
 extension Catalogue {
     /// The modules of this server. A new one gets its place here, and its runtime, if it has one, below.
-    package static let installed = Catalogue([.processEngine, .clusterState])
+    package static let installed = Catalogue([.processEngine, .clusterState, .alarms])
 }
 
 extension GroupMachine {

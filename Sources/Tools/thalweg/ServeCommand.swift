@@ -46,6 +46,14 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: "What to log: trace, debug, info, notice, warning, error or critical.")
     var logLevel = "notice"
 
+    @Option(
+        help: ArgumentHelp(
+            "A JSON file that says where alarms are sent: see docs/alarms.md. Read again on SIGHUP.",
+            valueName: "file"
+        )
+    )
+    var alarms: String?
+
     @OptionGroup(title: "Access") var access: AccessOptions
 
     /// Whoever started this process holds the other end of its input, so it ends with them, however they end.
@@ -188,6 +196,7 @@ struct ServeCommand: AsyncParsableCommand {
             historyRetention: retention,
             host: host,
             version: ThalwegVersion.current,
+            alarmsFile: alarms,
             clockAhead: clockAhead.components.seconds * 1_000,
             clockMayBeMoved: testClock,
             instanceBudget: budget.value,
@@ -220,6 +229,7 @@ struct ServeCommand: AsyncParsableCommand {
             commands: node.commands,
             queries: node.queries,
             status: node.status,
+            health: node.health,
             administration: node.administration,
             logger: logger,
             onServerRunning: { port in
@@ -234,7 +244,7 @@ struct ServeCommand: AsyncParsableCommand {
             configuration: .init(
                 // Services end in reverse order: leadership is handed over while clients are still served.
                 services: [
-                    .init(service: server), .init(service: CertificateReload(node: node, tls: api.tls, logger: logger)),
+                    .init(service: server), .init(service: Reload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
                 ],
                 gracefulShutdownSignals: [.sigterm, .sigint],
@@ -310,8 +320,8 @@ private struct LeadershipHandover: Service {
     }
 }
 
-/// Reads the certificates anew on SIGHUP.
-private struct CertificateReload: Service {
+/// Reads the certificates and the settings for alarms again on SIGHUP.
+private struct Reload: Service {
     var node: ThalwegNode
     var tls: ServerTLS?
     var logger: Logger
@@ -320,6 +330,7 @@ private struct CertificateReload: Service {
         for await _ in await UnixSignalsSequence(trapping: .sighup).cancelOnGracefulShutdown() {
             reloadTLS()
             node.reloadCertificates()
+            node.reloadAlarmSettings()
         }
     }
 

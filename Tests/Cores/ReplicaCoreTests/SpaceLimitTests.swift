@@ -5,6 +5,17 @@ import Testing
 @Suite struct SpaceLimitTests {
     private static let large: UInt64 = 100 << 30
 
+    @Test func `replication pauses at a lower mark, and resumes before commands do`() {
+        var limit = SpaceLimit()
+
+        let pauses = [255, 64, 63, 127, 128].map { (megabytes: UInt64) in
+            _ = limit.look(available: megabytes << 20, total: Self.large)
+            return limit.pausesReplication
+        }
+
+        #expect(pauses == [false, false, true, true, false])
+    }
+
     @Test func `commands are refused before the disk is full, and taken again once there is clearly more space`() {
         var limit = SpaceLimit()
         #expect(limit.look(available: 256 << 20, total: Self.large) == nil)

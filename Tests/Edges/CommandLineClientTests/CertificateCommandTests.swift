@@ -37,7 +37,7 @@ import Testing
 
         #expect(await run(["renew", "--ca", ca, "--certs", node, "--days", "20"]) == 0)
         #expect(try CertificateFolder.read(node).notAfter < first.notAfter)
-        #expect(await run(["show", node, "--json"]) == 0)
+        #expect(await run(["show", node, "--json"]) == 1, "it expires soon")
         #expect(await run(["renew", "--ca", ca, "--certs", node, "--not-after", "-1"]) == 0)
         #expect(await run(["show", node]) == 1)
         #expect(await run(["show", ca]) == 0)
@@ -73,7 +73,8 @@ import Testing
         #expect(lines.count == 4)
         #expect(lines.prefix(3).allSatisfy { $0.count <= 100 })
         #expect(lines[3].hasPrefix("Warning: node/node.pem expires at "))
-        #expect(!report.isFailure)
+        #expect(report.isFailure)
+        #expect(!CertificateReport(summaries: names.filter { $0.state == .valid }, now: now).isFailure)
         #expect(CertificateReport(summaries: names, now: now + 1).document.compactText.contains("\"expiring\""))
     }
 

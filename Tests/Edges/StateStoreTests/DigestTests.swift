@@ -1,3 +1,4 @@
+import Alarms
 import ClusterState
 import Foundation
 import Identifiers
@@ -23,7 +24,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "6:e91e4bf051136483ec77879451f1f154")
+        #expect(state.digest.description == "6:c838327f2eda8969d42dd117222ee485")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
@@ -418,7 +419,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(QuarantineRecord(subject: "timer:1", incidentKey: Sample.key(110), at: 9))
     try state.insert(QuarantineRecord(subject: "timer:1", incidentKey: nil, at: 10))
     try fillForGroups(state)
-    try state.insert(ClusterSettingRecord(name: "featureLevel", value: 2))
+    try fillForCluster(state)
     try state.setMembership([1, 2, 3])
 }
 
@@ -494,4 +495,11 @@ private struct InstanceHistory {
             return { try $0.endProcessInstance(Sample.key(instance), state: .completed, at: GroupTime(fresh)) }
         }
     }
+}
+
+private func fillForCluster(_ state: SQLiteState) throws {
+    try state.insert(ClusterSettingRecord(name: "featureLevel", value: 2))
+    try state.insert(AlarmRecord.blank)
+    try state.insert(SilenceRecord.blank)
+    try state.insert(AlarmHistoryRecord.blank)
 }

@@ -1,3 +1,4 @@
+import Alarms
 import BPMNModel
 import ClusterState
 import Identifiers
@@ -556,6 +557,8 @@ enum CodingSamples {
         ("quarantined", Quarantined(quarantine)),
         ("quarantineLifted", QuarantineLifted(subject: "instance:5")),
         ("layoutChanged", LayoutChanged(layout)),
+        ("alarmsChanged", AlarmsChanged(from: AlarmBook(), to: alarmBook)),
+        ("alarmsChanged-removed", AlarmsChanged(from: alarmBook, to: AlarmBook())),
         ("featureLevelRaised", FeatureLevelRaised(level: FeatureLevel(2))),
         ("definitionDeleted", DefinitionDeleted(key: key, time: 5)),
         ("instanceSuspended", InstanceSuspended(key: key, time: 4)), ("instanceResumed", InstanceResumed(key: key)),
@@ -627,8 +630,17 @@ enum CodingSamples {
         ("deletionsForgotten", DeletionsForgotten(count: 500)),
     ]
 
+    private static let alarmChanges: [AlarmChange] = [
+        .seen(Finding(kind: "k", source: "s", severity: .warning, summary: "text")),
+        .delivered(alarm: "k:s", AlarmDelivery(of: .blank, to: "c", at: 3)), .acknowledge(alarm: "k:s", comment: "a"),
+        .silence(SilenceRecord(pattern: "*", startsAt: 1, endsAt: 2, comment: "b")), .gone(alarm: "k:s"),
+        .clear(alarm: "k:s"), .unsilence(pattern: "p"), .adopt(.blank),
+    ]
+    private static let alarmBook = alarmChanges.reduce(into: AlarmBook()) { try? $0.apply($1, at: 0) }
+
     static let commands: [Command] = [
         .assignBusinessID(text, to: key), .suspendInstance(key, includesCalled: true, keepsSignals: true),
+        Command(ChangeAlarms(alarmChanges, at: 5)),
         Command(Command.ResolveIncident(key: other), by: Requester(subject: "ada", tenantID: "t")),
         .deploy(resources: [DeploymentResource(name: "a", content: [1])], tenantID: "t"),
         .createInstance(

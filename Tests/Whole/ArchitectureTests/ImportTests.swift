@@ -85,7 +85,10 @@ enum Project {
             isPure: true
         ),
         // The list of modules: the only place that knows them all.
-        "InstalledModules": Rule(ours: ["ClusterState", "Identifiers", "ProcessEngine", "StateMachine"], isPure: true),
+        "InstalledModules": Rule(
+            ours: ["Alarms", "ClusterState", "Identifiers", "ProcessEngine", "StateMachine"],
+            isPure: true
+        ),
         "ClusterState": Rule(ours: ["Records", "StateMachine"], isPure: true),
         "Outcomes": Rule(ours: ["StateMachine"], isPure: true),
         "ReplicaCore": Rule(
@@ -95,8 +98,18 @@ enum Project {
         "BPMNParsing": Rule(ours: ["BPMNModel", "CExpat", "FEEL"], isPure: true),
         // What is asked of members whose states are compared, and what follows from their answers.
         "Comparison": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
-        "Gateway": Rule(ours: ["Comparison", "Identifiers", "Outcomes", "ProcessEngine"], isPure: true),
-        "Health": Rule(ours: ["RaftCore"], isPure: true),
+        "Gateway": Rule(
+            ours: ["Alarms", "Comparison", "Health", "Identifiers", "Outcomes", "ProcessEngine"],
+            isPure: true
+        ),
+        "Alarms": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
+        // Who is down, which alarms that raises, and who is told.
+        "Health": Rule(ours: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"], isPure: true),
+        // Sends notifications; OpenSSL signs them.
+        "Channels": Rule(
+            ours: ["Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON"],
+            others: ["Subprocess", "SystemPackage"]
+        ),
         "SQLite": Rule(ours: ["CSQLite"]),
         "StorageFiles": Rule(ours: ["CFileIdentity"]),
         "RaftLog": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"]),
@@ -113,8 +126,8 @@ enum Project {
         "Console": Rule(ours: ["CConsoleSite", "Checksum", "Compression"]),
         "HTTPAPI": Rule(
             ours: [
-                "Comparison", "Console", "Gateway", "Identifiers", "InstalledModules", "JSON", "Outcomes",
-                "ProcessEngine",
+                "Alarms", "Comparison", "Console", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON",
+                "Outcomes", "ProcessEngine",
             ],
             others: [
                 "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
@@ -130,9 +143,9 @@ enum Project {
         ),
         "Node": Rule(
             ours: [
-                "BPMNModel", "BPMNParsing", "ClusterCertificates", "ClusterTransport", "Comparison", "FEEL", "Gateway",
-                "Health", "Identifiers", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
-                "Records", "ReplicaCore", "SQLite", "StateStore",
+                "Alarms", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates", "ClusterTransport",
+                "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON", "Outcomes",
+                "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore",
             ],
             others: ["Logging", "NIOPosix"]
         ),
@@ -157,7 +170,7 @@ enum Project {
     ]
 
     private static let librariesInC: Set<String> = [
-        "CConsoleSite", "CExpat", "CFileIdentity", "CLibuv", "COpenSSL", "CSQLite", "CZstd",
+        "CConsoleSite", "CCurl", "CExpat", "CFileIdentity", "CLibuv", "COpenSSL", "CSQLite", "CZstd",
     ]
 
     @Test func `each target imports only what the table allows`() throws {
@@ -234,7 +247,10 @@ enum Project {
                     #expect(users.contains(file.target), "\(file.path)")
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
                 case "COpenSSL":
-                    #expect(["ClusterCertificates", "ClusterTransport"].contains(file.target), "\(file.path)")
+                    #expect(
+                        ["Channels", "ClusterCertificates", "ClusterTransport"].contains(file.target),
+                        "\(file.path)"
+                    )
                 default: break
                 }
             }

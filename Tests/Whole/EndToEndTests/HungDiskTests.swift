@@ -44,6 +44,10 @@ struct HungDiskTests {
             _ = try await cluster[2].create("timer", variables: #"{"delay":"PT1H"}"#)
             let ready = try await cluster[2].send(.get("/thalweg/v1/ready"))
             #expect(ready.status == 200, "\(ready)")
+            _ = try await eventually("an alarm about the disk", within: .seconds(60)) {
+                let history = try await cluster[2].call(.get("/thalweg/v1/alarms/history")).items
+                return history.first { $0.text("subject") == "disk-stalled:node-1" }
+            }
 
             control.setLogSyncDelay(seconds: 0)
             try await cluster.untilHealthy(1)

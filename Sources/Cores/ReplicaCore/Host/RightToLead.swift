@@ -5,6 +5,8 @@ package struct RightToLead: Sendable {
         case clock
         /// There is no space on the disk.
         case space
+        /// Writes to the disk do not return.
+        case disk
         /// Another node has this one's identity.
         case identity
     }

@@ -14,6 +14,9 @@ package struct SpaceLimit: Sendable {
     private static let smallDiskShare: UInt64 = 8
 
     private var isNearlyFull = false
+    /// Below a quarter of the mark a follower takes no more entries, until twice that is free: the rest is for saving
+    /// the state, without which the log cannot be cut.
+    package private(set) var pausesReplication = false
 
     package init() {}
 
@@ -22,6 +25,7 @@ package struct SpaceLimit: Sendable {
     /// - Returns: nil when all stays as it is.
     package mutating func look(available: UInt64, total: UInt64) -> Verdict? {
         let low = min(Self.mark, total / Self.smallDiskShare)
+        pausesReplication = available < low / (pausesReplication ? 2 : 4)
         // A little more must be free to end it than to begin it, so that it does not come and go.
         let isLow = isNearlyFull ? available <= low + low / 4 : available < low
         guard isLow != isNearlyFull else { return nil }

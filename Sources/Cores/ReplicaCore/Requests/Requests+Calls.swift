@@ -83,8 +83,23 @@ extension Requests {
         let isOther = leader != self.leader
         self.leader = leader
         self.members = members
-        if isOther { lookAgain() }
+        if isOther {
+            recallTime = leader == nil ? .max : now + Self.formerLeaderPatience
+            lookAgain()
+        }
         pursueWishes()
+    }
+
+    /// Takes calls back from a former leader whose host may be silent: its connection takes seconds to time out. A call
+    /// that may not be sent again has nothing to gain, and waits on.
+    mutating func recall() {
+        recallTime = .max
+        for (caller, call) in calls.sorted(by: { $0.key < $1.key }) {
+            guard case .away(_, let node) = call.place, node != leader, call.uncertainties + 1 < Self.uncertaintyLimit
+            else { continue }
+            act(.withdraw(caller))
+            conclude(caller, .unknown(reason: "node \(node) lost the lead and did not answer"))
+        }
     }
 
     // MARK: Answers

@@ -67,6 +67,8 @@ package struct Requests: Sendable {
     static let quorumPatience: Int64 = 2_000
     /// At the deadline a leader says what it knows; so much later, in milliseconds, its word no longer counts.
     static let lastWordPatience: Int64 = 150
+    /// How long a former leader may take to answer once another one is known, in milliseconds.
+    static let formerLeaderPatience: Int64 = 200
     /// No node has another wait for longer, in milliseconds: for a command, and for an operator.
     static let longestWait: Int64 = 24 * 60 * 60 * 1_000
     static let longestOperation: Int64 = 600_000
@@ -87,6 +89,8 @@ package struct Requests: Sendable {
     var lastJourney: UInt64 = 0
     /// No deadline of a call or a guest is earlier.
     var nextDeadline = WallTime.max
+    /// When calls are taken back that are still with a former leader.
+    var recallTime = WallTime.max
     var leader: NodeID?
     var members = ClusterConfiguration()
     var reach: MemberReach
@@ -275,6 +279,7 @@ package struct Requests: Sendable {
 
     private mutating func tick() {
         expire()
+        if recallTime <= now { recall() }
         for source in ReadSource.allCases {
             guard let (late, question) = questions[source]?.tick(now: now) else { continue }
             for caller in late { act(.letRead(caller, false)) }

@@ -1,5 +1,6 @@
 import ClusterTransport
 import Comparison
+import Health
 import Identifiers
 import InstalledModules
 import Outcomes
@@ -16,6 +17,8 @@ enum ForwardedRequest: Hashable, Sendable {
     case schedule(group: GroupID, InternalCommand)
     /// The snapshot that the leader offered could not be fetched.
     case snapshotFailed(group: GroupID)
+    /// How the sender is and what it sees; answered with nothing.
+    case heartbeat(Health.Heartbeat)
     /// What has ended the process of the sender; answered with the same of the receiver.
     case crashes([CrashRecord])
     /// A node wants another state in place of its own; answered with a `StateAnswer`.
@@ -54,6 +57,10 @@ enum ForwardedRequest: Hashable, Sendable {
         case .snapshotFailed(let group):
             writer.write(UInt8(4))
             writer.write(group)
+        case .heartbeat(let heartbeat):
+            writer.write(UInt8(40))
+            writer.write(GroupID.cluster)
+            heartbeat.write(to: &writer)
         case .crashes(let records):
             writer.write(UInt8(5))
             writer.write(UInt64(0))
@@ -178,7 +185,8 @@ enum ForwardedRequest: Hashable, Sendable {
             )
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
-        default: throw DecodingFailure("Expected a request of kind 0 to 11, but got \(kind)")
+        case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
+        default: throw DecodingFailure("Expected a request of a kind that this version knows, but got \(kind)")
         }
         guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the request, but got more bytes") }
     }

@@ -13,6 +13,7 @@ struct PeerRequests: Sendable {
     let groups: NodeGroups
     let snapshots: SnapshotExchange
     let blame: CrashBlame
+    let monitor: HealthRunner
     let comparison: ComparisonAnswers
     let queries: PlacedQueries
     let reports: ReportExchange?
@@ -48,6 +49,9 @@ struct PeerRequests: Sendable {
         case .snapshotFailed(let group):
             groups.post(group, .snapshotReported(incoming.peer, succeeded: false))
             incoming.reply(ForwardedAnswer.encode(.done))
+        case .heartbeat(let heartbeat):
+            monitor.receive(heartbeat, from: incoming.peer)
+            incoming.reply([])
         case .crashes(let marks):
             incoming.reply(ForwardedRequest.crashes(blame.own).encoded())
             blame.note(marks, of: incoming.peer)

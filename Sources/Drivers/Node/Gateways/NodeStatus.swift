@@ -124,7 +124,7 @@ package struct NodeStatus: StatusGateway {
         return nil
     }
 
-    private static func standing(
+    static func standing(
         _ view: GroupView,
         group: GroupID
     ) -> (standing: StateStanding, reason: String?) {

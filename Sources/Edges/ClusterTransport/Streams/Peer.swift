@@ -96,7 +96,9 @@ final class Peer {
             lastRefusal: self.lastRefusal,
             sentBytes: self.connections.reduce(self.closedSentBytes) { $0 &+ $1.sentBytes },
             receivedBytes: self.connections.reduce(self.closedReceivedBytes) { $0 &+ $1.receivedBytes },
-            droppedMessages: UInt64(self.gauge.droppedCount)
+            droppedMessages: UInt64(self.gauge.droppedCount),
+            isPortRefused: self.isPortRefused && !self.isConnected,
+            hasSaidGoodbye: self.hasSaidGoodbye
         )
     }
 }

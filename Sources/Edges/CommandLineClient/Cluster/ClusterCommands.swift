@@ -15,7 +15,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             BEHIND is how many decisions a member lacks, CLOCK how far its clock is off. Two nodes that applied the \
             same number of entries must have the same digest.
 
-            The exit code is 1 when the cluster is unhealthy or the server cannot be reached.
+            The exit code is 1 when the cluster is unhealthy or the server cannot be reached, and with --strict also \
+            when it is degraded.
 
             Example:
               thalweg cluster status --server http://10.0.0.1:8080
@@ -23,6 +24,9 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             With --json one JSON document is printed, with the members url, verdict, findings, status and members.
             """
     )
+
+    @Flag(name: .customLong("strict"), help: "Treat a degraded cluster as a failure, too.")
+    var isStrict = false
 
     @OptionGroup var common: CommonOptions
 
@@ -38,7 +42,9 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             try session.show(view.document) {
                 view.lines(width: session.terminal.width, style: session.terminal.style)
             }
-            if view.verdict == .unhealthy { throw ClientFailure(code: .refused, message: "") }
+            if StatusCommand.isFailure(view.verdict, isStrict: isStrict) {
+                throw ClientFailure(code: .refused, message: "")
+            }
         }
     }
 }

@@ -214,8 +214,7 @@ struct ShowCertificatesCommand: AsyncParsableCommand {
             checks \
             that key, certificate and authority fit together.
 
-            Warns when \(CertificateSummary.warningDays) days or less are left. The exit code is 1 when a \
-            certificate has \
+            The exit code is 1 when a certificate expires within \(CertificateSummary.warningDays) days, has \
             expired, is not valid yet, or cannot be used.
 
             Example:

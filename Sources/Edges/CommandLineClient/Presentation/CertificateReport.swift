@@ -11,8 +11,8 @@ struct CertificateReport: Sendable {
     var isFailure: Bool {
         self.summaries.contains { summary in
             switch summary.state {
-            case .valid, .expiring: false
-            case .expired, .notYetValid, .unusable: true
+            case .valid: false
+            case .expiring, .expired, .notYetValid, .unusable: true
             }
         }
     }

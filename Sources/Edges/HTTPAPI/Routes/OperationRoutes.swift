@@ -29,7 +29,7 @@ enum OperationRoutes {
 
     @Sendable
     private static func metrics(_ call: Call) async throws -> Response {
-        let node = await call.backend.status.metricsText()
+        let node = await call.backend.status.metricsText() + (call.backend.health?.metricsText ?? "")
         return .text(node + call.backend.metrics.text(), contentType: "text/plain; version=0.0.4; charset=utf-8")
     }
 }

@@ -8,6 +8,7 @@ final class Backend: Sendable {
     let commands: any CommandGateway
     let queries: any QueryGateway
     let status: any StatusGateway
+    let health: (any HealthGateway)?
     let administration: any ClusterAdministration
     let configuration: HTTPAPIConfiguration
     let metrics: HTTPMetrics
@@ -16,6 +17,7 @@ final class Backend: Sendable {
         commands: any CommandGateway,
         queries: any QueryGateway,
         status: any StatusGateway,
+        health: (any HealthGateway)?,
         administration: any ClusterAdministration,
         configuration: HTTPAPIConfiguration,
         metrics: HTTPMetrics
@@ -23,6 +25,7 @@ final class Backend: Sendable {
         self.commands = commands
         self.queries = queries
         self.status = status
+        self.health = health
         self.administration = administration
         self.configuration = configuration
         self.metrics = metrics

@@ -289,10 +289,32 @@ final class ConnectionHandler: ChannelDuplexHandler {
             return
         }
         self.lastActivity = .now()
+        if response.feed != nil { return self.stream(response, context) }
         let isLast = !self.keepsAlive || self.isQuiescing || self.isInputEnded && self.waiting.isEmpty
         self.mustLinger = self.isRequestOpen
         self.write(response, isLast: isLast, context)
         if !isLast { self.takeWaiting(context) }
+    }
+
+    /// Writes a response that has a feed, as the last one of this connection. A slow client is cut off.
+    private func stream(_ response: Response, _ context: ChannelHandlerContext) {
+        var head = response.head(date: self.date.text, connection: "close")
+        // In this version the end of the connection ends the body, so there are no chunks.
+        if self.isOldVersion || !self.wantsBody { head.version = .http1_0 }
+        context.writeAndFlush(Self.wrapOutboundOut(.head(head)), promise: nil)
+        guard self.wantsBody else { return self.writeLast(.end(nil), context) }
+        let (client, channel) = (self.client, context.channel)
+        let task = Task(executorPreference: self.executor) {
+            await client.whilePresent {
+                await response.feed? { text in
+                    guard channel.isWritable else { return channel.close(promise: nil) }
+                    channel.writeAndFlush(OutboundOut.body(.byteBuffer(ByteBuffer(string: text))), promise: nil)
+                }
+            }
+            channel.writeAndFlush(OutboundOut.end(nil), promise: nil)
+            channel.close(promise: nil)
+        }
+        client.working(task)
     }
 
     /// Answers what is no request, as the last one of this connection.

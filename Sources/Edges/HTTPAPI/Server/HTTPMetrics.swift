@@ -9,9 +9,12 @@ final class HTTPMetrics: Sendable {
         60_000_000,
     ]
 
+    /// Not supported, refused, and waited for in vain are no faults of the server, so they are counted apart from 5xx.
+    private static let statusLabels = ["", "1xx", "2xx", "3xx", "4xx", "5xx", "501", "502", "503", "504"]
+
     private struct Series: Sendable {
-        /// By the first digit of the status, 1 to 5.
-        var classes: [UInt64] = Array(repeating: 0, count: 6)
+        /// By the position in `statusLabels`.
+        var classes: [UInt64] = Array(repeating: 0, count: HTTPMetrics.statusLabels.count)
         /// By the position in `bounds`; the last one has none.
         var buckets: [UInt64] = Array(repeating: 0, count: HTTPMetrics.bounds.count + 1)
         var microseconds: UInt64 = 0
@@ -32,7 +35,7 @@ final class HTTPMetrics: Sendable {
         let (seconds, attoseconds) = duration.components
         let microseconds = UInt64(clamping: seconds) * 1_000_000 + UInt64(clamping: attoseconds / 1_000_000_000_000)
         let bucket = Self.bounds.firstIndex { microseconds <= $0 } ?? Self.bounds.count
-        let statusClass = max(1, min(status / 100, 5))
+        let statusClass = (501...504).contains(status) ? 5 + status % 100 : max(1, min(status / 100, 5))
         let position = route ?? self.labels.count - 1
         self.series.withLock { series in
             series[position].classes[statusClass] &+= 1
@@ -44,13 +47,16 @@ final class HTTPMetrics: Sendable {
     /// The counters in the Prometheus text format; routes that were never asked for are left out.
     func text() -> String {
         let series = self.series.withLock { $0 }
-        var requests = "# TYPE thalweg_http_requests_total counter\n"
-        var durations = "# TYPE thalweg_http_request_duration_seconds histogram\n"
+        var requests = "# HELP thalweg_http_requests_total Answered requests.\n"
+        requests += "# TYPE thalweg_http_requests_total counter\n"
+        var durations = "# HELP thalweg_http_request_duration_seconds Time from a request to its answer.\n"
+        durations += "# TYPE thalweg_http_request_duration_seconds histogram\n"
         for (label, series) in zip(self.labels, series) {
             let total = series.buckets.reduce(0, &+)
             guard total > 0 else { continue }
             for (statusClass, count) in series.classes.enumerated() where count > 0 {
-                requests += "thalweg_http_requests_total{\(label),status=\"\(statusClass)xx\"} \(count)\n"
+                requests +=
+                    "thalweg_http_requests_total{\(label),status=\"\(Self.statusLabels[statusClass])\"} \(count)\n"
             }
             let name = "thalweg_http_request_duration_seconds"
             var sum: UInt64 = 0

@@ -9,6 +9,8 @@ struct Response: Sendable {
     /// Further header fields. Names and values are our own: nothing a client sent may stand here.
     var fields: [(name: String, value: String)] = []
     var body: ByteBuffer?
+    /// In place of a body: writes one piece by piece, until it returns or its task is cancelled.
+    var feed: (@Sendable (_ write: @Sendable (String) -> Void) async -> Void)?
 
     /// The head as it goes to the client.
     ///
@@ -19,7 +21,9 @@ struct Response: Sendable {
         headers.reserveCapacity(5 + self.fields.count)
         if let contentType { headers.add(name: "Content-Type", value: contentType) }
         for (name, value) in self.fields { headers.add(name: name, value: value) }
-        if self.status != 204 { headers.add(name: "Content-Length", value: "\(self.body?.readableBytes ?? 0)") }
+        if self.status != 204, self.feed == nil {
+            headers.add(name: "Content-Length", value: "\(self.body?.readableBytes ?? 0)")
+        }
         headers.add(name: "Date", value: date)
         headers.add(name: "Server", value: "Thalweg")
         if let connection { headers.add(name: "Connection", value: connection) }

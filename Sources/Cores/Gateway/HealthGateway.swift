@@ -1,0 +1,36 @@
+package import Alarms
+package import Health
+package import Identifiers
+package import Outcomes
+
+/// The alarms as one node has them at one moment.
+package struct AlarmBoard: Sendable {
+    package var book: AlarmBook
+    /// Whether the node keeps them on its own.
+    package var isWithoutQuorum: Bool
+    package var now: GroupTime
+    /// Where the runbook is.
+    package var runbook: String
+    /// The names of the node's channels.
+    package var channels: [String]
+
+    package init(book: AlarmBook, isWithoutQuorum: Bool, now: GroupTime, runbook: String, channels: [String]) {
+        self.book = book
+        self.isWithoutQuorum = isWithoutQuorum
+        self.now = now
+        self.runbook = runbook
+        self.channels = channels
+    }
+}
+
+/// Tells which nodes run and what is wrong. Reading needs neither a quorum nor a disk.
+package protocol HealthGateway: Sendable {
+    var picture: ClusterPicture { get }
+    var board: AlarmBoard { get }
+    /// In the Prometheus text format.
+    var metricsText: String { get }
+
+    func change(_ change: AlarmChange, timeout: Duration) async -> RequestOutcome
+    /// Sends a test notification from this node, and waits for the receiver.
+    func test(channel: String) async -> RequestOutcome
+}

@@ -1,0 +1,78 @@
+package import Alarms
+
+/// What can go wrong. Each kind has a section of its name in `docs/runbook.md`.
+package enum AlarmKind: String, CaseIterable, Sendable {
+    case nodeDown = "node-down"
+    case nodeAway = "node-away"
+    case linkDown = "link-down"
+    case siteLost = "site-lost"
+    case quorumLost = "quorum-lost"
+    case noLeader = "no-leader"
+    case singleCopy = "single-copy"
+    case replicaLag = "replica-lag"
+    case diskStalled = "disk-stalled"
+    case diskSpace = "disk-space"
+    case memoryHigh = "memory-high"
+    case clockSkew = "clock-skew"
+    case certificateExpiry = "certificate-expiry"
+    case stateMismatch = "state-mismatch"
+    case fileDamage = "file-damage"
+    case featureLevel = "feature-level"
+    case backupOld = "backup-old"
+    case incidents
+    case timersOverdue = "timers-overdue"
+    case jobsUnattended = "jobs-unattended"
+    case channelFailing = "channel-failing"
+    case channelsDiffer = "channels-differ"
+    case alarmStorm = "alarm-storm"
+    case test
+
+    /// For how many milliseconds a finding must last before it raises an alarm.
+    var raiseDelay: Int64 {
+        switch self {
+        case .nodeDown, .siteLost, .diskStalled, .diskSpace, .certificateExpiry, .stateMismatch, .fileDamage: 0
+        case .backupOld, .incidents, .alarmStorm, .test: 0
+        case .quorumLost: 2_000
+        case .linkDown, .noLeader, .singleCopy, .clockSkew: 5_000
+        case .replicaLag, .memoryHigh: 30_000
+        case .timersOverdue, .jobsUnattended, .channelFailing: 60_000
+        case .channelsDiffer: 300_000
+        case .nodeAway: 900_000
+        case .featureLevel: 3_600_000
+        }
+    }
+
+    /// What the person who is notified should do first.
+    package var nextStep: String {
+        switch self {
+        case .nodeDown: "Check the machine and the node's last log lines, then start the node again."
+        case .nodeAway: "Start the node again, or remove it from the cluster if it is gone for good."
+        case .linkDown: "Check the network and the firewall between the two nodes. Do not restart them."
+        case .siteLost: "Check power and network at the site. Do not restart nodes at the other sites."
+        case .quorumLost: "Bring the missing nodes back with their disks; the cluster then resumes by itself."
+        case .noLeader: "Run 'thalweg top' and look for disk or clock alarms that keep nodes from leading."
+        case .singleCopy: "Leave that node running, take a backup from it, and bring another node back."
+        case .replicaLag: "Check the node's disk and network, and send clients to other nodes meanwhile."
+        case .diskStalled: "Check the disk with 'dmesg' and 'iostat -x 1'."
+        case .diskSpace: "Free some space or enlarge the volume. Never delete files inside the data folder."
+        case .memoryHigh: "Give the node more memory, or restart it while all other nodes are up."
+        case .clockSkew: "Check the node's time service with 'chronyc tracking'."
+        case .certificateExpiry: "Renew it with 'thalweg certs renew', then reload the node."
+        case .stateMismatch: "Run 'thalweg cluster status'. With a majority the node repairs itself."
+        case .fileDamage: "Check the disk with 'smartctl -a', and the node's log for whether it repaired itself."
+        case .featureLevel: "Finish the upgrade, so that all nodes run the same version."
+        case .backupOld: "Look for the reason in the log, check the backup folder, and take a backup now."
+        case .incidents: "Run 'thalweg incidents', fix the cause, then 'thalweg resolve'."
+        case .timersOverdue: "Run 'thalweg top' and check whether the leader is overloaded."
+        case .jobsUnattended: "Start a worker for this job type, or check the type's spelling."
+        case .channelFailing: "Fix the receiver, then try it with 'thalweg alarms test'."
+        case .channelsDiffer: "Give every node the same --alarms file and reload them."
+        case .alarmStorm: "Run 'thalweg alarms' and look for the common cause."
+        case .test: "Nothing: the channel works."
+        }
+    }
+
+    package func finding(_ severity: Severity, _ source: String, _ summary: String) -> Finding {
+        Finding(kind: rawValue, source: source, severity: severity, summary: summary)
+    }
+}

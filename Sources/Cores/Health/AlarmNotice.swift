@@ -1,0 +1,74 @@
+package import Alarms
+package import Identifiers
+package import JSON
+import StateMachine
+
+/// An alarm as people and other systems are shown it.
+package struct AlarmView: Hashable, Sendable {
+    package let record: AlarmRecord
+    package let state: AlarmState
+
+    package init(_ record: AlarmRecord, in book: AlarmBook, at now: GroupTime) {
+        self.record = record
+        state = book.state(of: record, at: now)
+    }
+
+    package var finding: Finding { record.finding }
+    package var nextStep: String { AlarmKind(rawValue: finding.kind)?.nextStep ?? "See the runbook." }
+
+    /// - Parameters:
+    ///   - runbook: where the runbook is.
+    ///   - text: writes a time as RFC 3339 does.
+    package func document(runbook: String, time text: (GroupTime) -> String) -> JSONValue {
+        func time(_ time: GroupTime?) -> JSONValue { time.map { .string(text($0)) } ?? .null }
+        let inhibitor: JSONValue = finding.inhibitedBy.map { .string($0) } ?? .null
+        return JSONValue(members: [
+            "id": .string(record.name), "kind": .string(finding.kind), "source": .string(finding.source),
+            "severity": .string(finding.severity.name), "state": .string(state.rawValue),
+            "summary": .string(finding.summary), "nextStep": .string(nextStep),
+            "runbook": .string("\(runbook)#\(finding.kind)"), "present": .bool(record.isPresent),
+            "count": .int(record.count), "noQuorum": .bool(record.isWithoutQuorum), "inhibitedBy": inhibitor,
+            "firstSeen": time(record.firstSeenAt), "lastSeen": time(record.lastSeenAt),
+            "acknowledgedAt": time(record.acknowledgedAt), "clearedAt": time(record.clearedAt),
+            "notified": .array(record.deliveries.map { .string($0.channel) }),
+        ])
+    }
+}
+
+/// One message for one channel.
+package struct AlarmNotice: Hashable, Sendable {
+    package let channel: String
+    /// The most urgent first. Several make a summary; a dead man's ping has none.
+    package let alarms: [AlarmView]
+    /// Whether the sender speaks for itself alone.
+    package let isWithoutQuorum: Bool
+
+    /// Follows from replicated state alone: the same for every attempt, by whichever node.
+    package var id: String {
+        let parts = alarms.map { alarm in
+            let delivery = AlarmDelivery(of: alarm.record, to: channel, at: 0)
+            return "\(alarm.record.name) \(delivery.raisedAt) \(delivery.revision) \(delivery.reminder)"
+        }
+        let hash = StableHash.of(Array(([channel] + parts).joined(separator: "\n").utf8))
+        return "msg_" + String(UInt64(bitPattern: hash), radix: 16)
+    }
+
+    /// What `thalweg alarms test` sends.
+    package static func test(channel: String, node: NodeID, at now: GroupTime) -> AlarmNotice {
+        var record = AlarmRecord.blank
+        record.finding = AlarmKind.test.finding(.info, node.source, "This is a test of the channel '\(channel)'.")
+        record.name = record.finding.id
+        (record.firstSeenAt, record.lastSeenAt) = (now, now)
+        let alarm = AlarmView(record, in: AlarmBook(), at: now)
+        return AlarmNotice(channel: channel, alarms: [alarm], isWithoutQuorum: false)
+    }
+}
+
+extension AlarmBook {
+    /// All alarms: open ones first, then by severity, then by name.
+    package func views(at now: GroupTime, where isWanted: (AlarmRecord) -> Bool) -> [AlarmView] {
+        func rank(_ alarm: AlarmRecord) -> Int { (alarm.isOpen ? 0 : 10) - Int(alarm.finding.severity.rawValue) }
+        return alarms.filter(isWanted).sorted { (rank($0), $0.name) < (rank($1), $1.name) }
+            .map { AlarmView($0, in: self, at: now) }
+    }
+}

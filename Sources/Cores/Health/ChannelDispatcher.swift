@@ -1,0 +1,103 @@
+import Alarms
+import Identifiers
+
+/// Decides what one channel is sent next (decision 71).
+///
+/// There is no queue: what is owed follows from the book. One notice is under way at a time, and the next waits until
+/// the book says that it was delivered, so a new leader repeats one at most.
+struct ChannelDispatcher: Sendable {
+    /// In milliseconds. Lets a site's alarm catch up with those of its nodes, and a burst become one summary.
+    private static let gatherTime: Int64 = 1_000
+    private static let longestBackOff: Int64 = 60_000
+    /// More notices than this within a minute are folded into summaries.
+    private static let burstLimit = 6
+    private static let summaryInterval: Int64 = 30_000
+    /// For how long after its end an alarm is still worth telling.
+    private static let newsLifetime: Int64 = 86_400_000
+
+    var route: AlarmRoute
+    private var underWay: AlarmNotice?
+    private var unrecorded: [(alarm: String, delivery: AlarmDelivery)] = []
+    private var owedSince: WallTime?
+    private var notBefore = WallTime.min
+    private var nextSummary = WallTime.min
+    private var recentSends: [WallTime] = []
+    private var failures = 0
+    private var lastError: String?
+
+    init(route: AlarmRoute) { self.route = route }
+
+    var finding: Finding? {
+        lastError.map {
+            AlarmKind.channelFailing.finding(.warning, route.source, "The channel '\(route.channel)' fails: \($0)")
+        }
+    }
+
+    /// The deliveries that the book does not have yet.
+    mutating func changes(to book: AlarmBook) -> [AlarmChange] {
+        unrecorded.removeAll { book[$0.alarm]?.lacks($0.delivery) != true }
+        return unrecorded.map { .delivered(alarm: $0.alarm, $0.delivery) }
+    }
+
+    /// There is nothing to send, or another node sends it.
+    mutating func rest() { (owedSince, failures, lastError) = (nil, 0, nil) }
+
+    /// - Parameter isServing: whether the cluster takes commands.
+    mutating func next(from book: AlarmBook, isWithoutQuorum: Bool, isServing: Bool, now: WallTime) -> AlarmNotice? {
+        guard underWay == nil, unrecorded.isEmpty, now >= notBefore else { return nil }
+        let alarms: [AlarmView]? = route.audience == .deadMan ? (isServing ? [] : nil) : select(from: book, now)
+        underWay = alarms.map { AlarmNotice(channel: route.channel, alarms: $0, isWithoutQuorum: isWithoutQuorum) }
+        return underWay
+    }
+
+    private mutating func select(from book: AlarmBook, _ now: WallTime) -> [AlarmView]? {
+        let owed = book.views(at: GroupTime(by: now)) { isOwed($0, book, GroupTime(by: now)) }
+        guard !owed.isEmpty else {
+            rest()
+            return nil
+        }
+        let since = owedSince ?? now
+        owedSince = since
+        guard now - since >= Self.gatherTime else { return nil }
+        if route.audience == .aggregator { return owed }
+        recentSends.removeAll { now - $0 > 60_000 }
+        // In turns after failures: one that the receiver rejects must not hold up the others.
+        if recentSends.count + owed.count <= Self.burstLimit { return [owed[failures % owed.count]] }
+        return now >= nextSummary ? owed : nil
+    }
+
+    private func isOwed(_ alarm: AlarmRecord, _ book: AlarmBook, _ now: GroupTime) -> Bool {
+        let last = alarm.delivery(to: route.channel)
+        if let end = alarm.clearedAt {
+            guard now < end.later(by: Self.newsLifetime) else { return false }
+            // What came and went while the channel was down is told once, as cleared.
+            return last.map { $0.revision < alarm.revision } ?? (!alarm.wasMuted && route.takes(alarm.finding))
+        }
+        let isKeptAlive = route.audience == .aggregator && last != nil
+        guard route.takes(alarm.finding), isKeptAlive || book.state(of: alarm, at: now) == .raised else { return false }
+        guard let last, last.revision == alarm.revision else { return true }
+        return now >= last.sentAt.later(by: route.repeatSeconds * 1_000)
+    }
+
+    /// - Parameter error: nil if the receiver has accepted the notice.
+    mutating func finish(error: String?, now: WallTime) {
+        guard let notice = underWay.take() else { return }
+        lastError = error
+        guard error == nil else {
+            notBefore = now + min(Self.longestBackOff, 1_000 << Int64(min(failures, 10)))
+            failures += 1
+            return
+        }
+        failures = 0
+        unrecorded = notice.alarms.map {
+            ($0.record.name, AlarmDelivery(of: $0.record, to: notice.channel, at: GroupTime(by: now)))
+        }
+        switch route.audience {
+        case .deadMan: notBefore = now + route.repeatSeconds * 1_000
+        case .aggregator: break
+        case .people:
+            if recentSends.count + notice.alarms.count > Self.burstLimit { nextSummary = now + Self.summaryInterval }
+            recentSends.append(now)
+        }
+    }
+}

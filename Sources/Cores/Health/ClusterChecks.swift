@@ -1,0 +1,158 @@
+import Alarms
+import Identifiers
+
+/// What is wrong with the cluster, as far as one node can tell.
+struct ClusterChecks {
+    let picture: ClusterPicture
+    let policy: AlarmPolicy
+    /// What was committed some seconds ago. Lag is measured in time, which means the same under any load.
+    let earlierCommits: [GroupID: LogIndex]
+    let book: AlarmBook
+
+    var findings: [Finding] {
+        let quorum = quorum
+        let sites = lostSites
+        let present = Set((quorum + sites).map(\.id))
+        // A cause that is over still inhibits until it clears: the nodes of a site do not all return at once.
+        func inhibited(_ finding: Finding, site: String? = nil) -> Finding {
+            let causes = [Self.quorumLost(""), site.map { Self.siteLost($0, "") }].compactMap { $0?.id }
+            var finding = finding
+            finding.inhibitedBy = causes.first { present.contains($0) || book[$0]?.isOpen == true }
+            return finding
+        }
+        let absences = picture.nodes.compactMap { entry in
+            absence(of: entry).map { inhibited($0, site: entry.member.site) }
+        }
+        let consequences = (sites + leaderless + singleCopy).map { inhibited($0) }
+        let reported = picture.nodes.flatMap { $0.heartbeat?.findings ?? [] }
+        return Array([quorum, absences, consequences, brokenLinks, lags, differences, backup, reported].joined())
+    }
+
+    /// Whether there is no telling if the problem is over, because the node that it is about is not heard.
+    func isUndecided(_ finding: Finding) -> Bool {
+        guard let entry = picture.nodes.first(where: { $0.node.source == finding.source }) else { return false }
+        let isAbsence = [AlarmKind.nodeDown.rawValue, AlarmKind.nodeAway.rawValue].contains(finding.kind)
+        return isAbsence ? entry.liveness == .unknown || entry.liveness.isDown : entry.heartbeat == nil
+    }
+
+    private static func quorumLost(_ text: String) -> Finding {
+        AlarmKind.quorumLost.finding(.critical, "cluster", text)
+    }
+
+    private static func siteLost(_ site: String, _ text: String) -> Finding {
+        AlarmKind.siteLost.finding(.critical, "site-\(site)", text)
+    }
+
+    private static func list(_ entries: [ClusterPicture.Entry]) -> String {
+        (entries.count == 1 ? "node " : "nodes ") + entries.map { "\($0.node)" }.joined(separator: ", ")
+    }
+
+    // MARK: Nodes
+
+    /// A node in a minority cannot tell silent peers from being cut off itself.
+    private func isDown(_ entry: ClusterPicture.Entry) -> Bool {
+        entry.liveness == .crashed || entry.liveness == .silent && picture.hasQuorum == true
+    }
+
+    private func absence(of entry: ClusterPicture.Entry) -> Finding? {
+        let node = entry.node
+        if entry.liveness == .stopped {
+            return AlarmKind.nodeAway.finding(.warning, node.source, "Node \(node) was stopped and has not come back.")
+        }
+        guard isDown(entry) else { return nil }
+        let why = entry.liveness == .crashed ? "its process is gone, but its host answers" : "its host is silent"
+        let running = picture.voters.count { $0.liveness == .up || $0.liveness == .unreachable }
+        return AlarmKind.nodeDown.finding(
+            entry.member.isVoter ? .critical : .warning,
+            node.source,
+            "Node \(node) is down: \(why). Voters up: \(running) of \(picture.voters.count)."
+        )
+    }
+
+    private var lostSites: [Finding] {
+        Set(picture.nodes.compactMap { $0.member.site }).sorted().compactMap { site in
+            let nodes = picture.nodes.filter { $0.member.site == site }
+            // Of a site with one node, that node's alarm says more.
+            guard nodes.count > 1, nodes.contains(where: isDown),
+                nodes.allSatisfy({ isDown($0) || $0.liveness == .stopped })
+            else { return nil }
+            return Self.siteLost(site, "Site \(site) is lost: \(Self.list(nodes)) are down.")
+        }
+    }
+
+    private var brokenLinks: [Finding] {
+        let running = picture.nodes.filter { $0.liveness == .up || $0.liveness == .unreachable }
+        return running.flatMap { one in
+            running.filter { one.heartbeat?.liveness(of: $0.node)?.isDown == true }.map { other in
+                let (low, high) = (min(one.node, other.node), max(one.node, other.node))
+                let text = "Node \(one.node) does not hear node \(other.node), although both are running."
+                return AlarmKind.linkDown.finding(.warning, "link-\(low)-\(high)", text)
+            }
+        }
+    }
+
+    // MARK: Groups
+
+    private var quorum: [Finding] {
+        guard picture.hasQuorum == false, picture.leaders[.cluster] ?? picture.observer == picture.observer else {
+            return []
+        }
+        let missing = Self.list(picture.voters.filter { $0.liveness != .up })
+        return [Self.quorumLost("Node \(picture.observer) has no quorum: it cannot reach \(missing).")]
+    }
+
+    private var leaderless: [Finding] {
+        guard picture.hasQuorum == true, picture.isComplete else { return [] }
+        let leaders = picture.leaders
+        return earlierCommits.keys.filter { leaders[$0] == nil }.sorted().map {
+            AlarmKind.noLeader.finding(.critical, "group-\($0)", "Group \($0) has no leader and takes no commands.")
+        }
+    }
+
+    private var singleCopy: [Finding] {
+        let copies = picture.nodes.filter { !isDown($0) && $0.heartbeat?.hasStorageTrouble != true }
+        guard picture.nodes.count > 1, copies.count == 1 else { return [] }
+        let text = "Only \(Self.list(copies)) still has a sound copy of the data."
+        return [AlarmKind.singleCopy.finding(.critical, "cluster", text)]
+    }
+
+    private var lags: [Finding] {
+        picture.nodes.compactMap { entry in
+            let late = entry.heartbeat?.replicas.first { $0.appliedIndex < earlierCommits[$0.group] ?? .zero }
+            guard let late, let committed = earlierCommits[late.group] else { return nil }
+            let step = late.commitIndex < committed ? "receiving" : "applying"
+            let text =
+                "Node \(entry.node) is more than 5 s behind in \(step) the log of group \(late.group): "
+                + "it is at entry \(late.appliedIndex) of \(committed)."
+            return AlarmKind.replicaLag.finding(.warning, entry.node.source, text)
+        }
+    }
+
+    // MARK: Upkeep
+
+    private var differences: [Finding] {
+        let heartbeats = picture.nodes.compactMap { $0.heartbeat }
+        let level = heartbeats.map { $0.supportedLevel }.max() ?? 0
+        let channels = Set(heartbeats.flatMap { $0.channels })
+        var found: [Finding] = []
+        for entry in picture.nodes {
+            guard let heartbeat = entry.heartbeat else { continue }
+            if heartbeat.supportedLevel < level {
+                let text = "Node \(entry.node) supports feature level \(heartbeat.supportedLevel), others \(level)."
+                found.append(AlarmKind.featureLevel.finding(.warning, entry.node.source, text))
+            }
+            if let missing = channels.subtracting(heartbeat.channels).min() {
+                let text = "Node \(entry.node) lacks the channel '\(missing)', which gets nothing while it leads."
+                found.append(AlarmKind.channelsDiffer.finding(.warning, entry.node.source, text))
+            }
+        }
+        return found
+    }
+
+    private var backup: [Finding] {
+        guard let age = picture.nodes.compactMap({ $0.heartbeat?.backupAgeSeconds }).min(),
+            age > policy.backupAgeSeconds
+        else { return [] }
+        return [AlarmKind.backupOld.finding(.warning, "cluster", "No backup was made for \(spoken(seconds: age)).")]
+    }
+}

@@ -1,0 +1,58 @@
+package import Identifiers
+
+/// All members as one of them sees them.
+package struct ClusterPicture: Hashable, Sendable {
+    /// One member.
+    package struct Entry: Hashable, Sendable {
+        package var member: NodeFacts.Member
+        package var liveness: Liveness
+        /// Nil unless it is recent.
+        package var heartbeat: Heartbeat?
+
+        package var node: NodeID { member.node }
+    }
+
+    package let observer: NodeID
+    /// By id.
+    package var nodes: [Entry] = []
+
+    package var voters: [Entry] { nodes.filter { $0.member.isVoter } }
+
+    /// Whether the observer hears a majority of the voters; nil while that depends on nodes that may be starting.
+    package var hasQuorum: Bool? {
+        if isMajority({ $0.liveness == .up }) { return true }
+        return nodes.isEmpty || isMajority({ $0.liveness == .up || $0.liveness == .unknown }) ? nil : false
+    }
+
+    /// Whether every node that may be running has said lately what it leads.
+    var isComplete: Bool { nodes.allSatisfy { $0.heartbeat != nil || $0.liveness.isDown || $0.liveness == .stopped } }
+
+    /// Whether the cluster can do without the observer.
+    var isObserverDispensable: Bool { isMajority { $0.node != observer && $0.heartbeat?.hasStorageTrouble == false } }
+
+    private func isMajority(_ counts: (Entry) -> Bool) -> Bool {
+        let voters = voters
+        return voters.count(where: counts) * 2 > voters.count
+    }
+
+    /// For each group that has one, the node that says it leads in the latest term. A node whose disk hangs goes on
+    /// claiming an earlier one.
+    package var leaders: [GroupID: NodeID] {
+        var terms: [GroupID: Term] = [:]
+        var leaders: [GroupID: NodeID] = [:]
+        for entry in nodes {
+            for replica in entry.heartbeat?.replicas ?? [] {
+                let latest = terms[replica.group] ?? .zero
+                if replica.term > latest { (terms[replica.group], leaders[replica.group]) = (replica.term, nil) }
+                if replica.isLeader, replica.term >= latest { leaders[replica.group] = entry.node }
+            }
+        }
+        return leaders
+    }
+
+    /// For each group, the highest index that anybody knows to be committed.
+    package var commitIndexes: [GroupID: LogIndex] {
+        let replicas = nodes.flatMap { $0.heartbeat?.replicas ?? [] }
+        return Dictionary(replicas.map { ($0.group, $0.commitIndex) }) { max($0, $1) }
+    }
+}

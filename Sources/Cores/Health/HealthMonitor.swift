@@ -1,0 +1,143 @@
+package import Alarms
+package import Identifiers
+
+/// What a `HealthMonitor` wants done.
+package enum HealthAction: Hashable, Sendable {
+    case send(Heartbeat, to: [NodeID])
+    /// Have group 0 make these changes, then call `recorded`.
+    case record([AlarmChange])
+    /// Send this, then call `notified`.
+    case notify(AlarmNotice)
+    /// Whether the disk lets this node lead.
+    case mayLead(Bool)
+    /// End the process.
+    case leave(reason: String)
+}
+
+/// The committed alarms, as this node's replica of group 0 has them.
+package struct SharedAlarms: Sendable {
+    package var book: AlarmBook
+    /// Whether it has everything that earlier leaders committed.
+    package var isCurrent: Bool
+
+    package init(book: AlarmBook, isCurrent: Bool) {
+        self.book = book
+        self.isCurrent = isCurrent
+    }
+}
+
+/// Everything that one node decides about health, for all its groups: who is down, which alarms that raises, and who is
+/// told. Facts and the time go in, actions come out.
+package struct HealthMonitor: Sendable {
+    /// Milliseconds between two calls of `tick`.
+    package static let tickInterval: Int64 = 100
+    private static let heartbeatInterval: Int64 = 200
+    /// What a tick comes later than this is a pause of this node.
+    private static let longestTick: Int64 = 300
+    private static let lagLimit: Int64 = 5_000
+
+    package private(set) var picture: ClusterPicture
+    private var policy = AlarmPolicy()
+    private var detector = FailureDetector()
+    private var watchdog = DiskWatchdog()
+    private var debouncer = AlarmDebouncer()
+    private var keeper = AlarmKeeper()
+    private var lastTick: WallTime
+    /// Milliseconds up to the last tick, without pauses.
+    private var awake: Int64 = 0
+    private var lastSent: (time: Int64, peers: [Liveness]) = (0, [])
+    private var commits: (earlier: [GroupID: LogIndex], later: [GroupID: LogIndex], next: Int64) = ([:], [:], 0)
+    /// The backlog changes rarely, and may have many job types.
+    private var engine: (backlog: NodeFacts.Backlog?, findings: [Finding]) = (nil, [])
+    private var mayLead = true
+
+    /// - Parameter now: here and everywhere by a clock that never jumps.
+    package init(node: NodeID, policy: AlarmPolicy, now: WallTime) {
+        picture = ClusterPicture(observer: node)
+        lastTick = now
+        setPolicy(policy)
+    }
+
+    /// The alarms that this node keeps on its own; nil while the cluster keeps them.
+    package var ownBook: AlarmBook? { keeper.ownBook }
+    /// How long the oldest open write to the log has taken so far.
+    package var diskWaitMilliseconds: Int64 { watchdog.wait }
+
+    package mutating func setPolicy(_ policy: AlarmPolicy) {
+        self.policy = policy
+        engine = (nil, [])
+        keeper.setRoutes(policy.routes)
+    }
+
+    package mutating func receive(_ heartbeat: Heartbeat, from node: NodeID, now: WallTime) {
+        detector.receive(heartbeat, from: node, now: awake(at: now))
+    }
+
+    package mutating func recorded(isDone: Bool, now: WallTime) { keeper.recorded(isDone: isDone, now: now) }
+
+    /// - Parameter error: nil if the receiver has accepted the notice.
+    package mutating func notified(channel: String, error: String?, now: WallTime) {
+        keeper.notified(channel: channel, error: error, now: now)
+    }
+
+    package mutating func tick(_ facts: NodeFacts, shared: SharedAlarms, now: WallTime) -> [HealthAction] {
+        (awake, lastTick) = (awake(at: now), now)
+        let actions = observe(facts) + guardDisk()
+        if awake >= commits.next { commits = (commits.later, picture.commitIndexes, awake + Self.lagLimit) }
+        if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
+        let book = keeper.ownBook ?? shared.book
+        let checks = ClusterChecks(picture: picture, policy: policy, earlierCommits: commits.earlier, book: book)
+        // Without a quorum the engine stands still, which needs no alarms of its own.
+        let knowsEngine = facts.backlog != nil && picture.hasQuorum == true
+        var findings = checks.findings + keeper.dispatchers.compactMap { $0.finding }
+        if knowsEngine { findings += engine.findings }
+        let changes = debouncer.changes(for: findings, in: book, policy: policy, now: now) {
+            checks.isUndecided($0) || !knowsEngine && ($0.matches("engine") || $0.matches("job-*"))
+        }
+        return actions + keeper.step(changes, shared: shared, picture: picture, awake: awake, now: now)
+    }
+
+    private func awake(at now: WallTime) -> Int64 { awake + max(0, min(now - lastTick, Self.longestTick)) }
+
+    /// Brings the picture up to date, and tells the others.
+    private mutating func observe(_ facts: NodeFacts) -> [HealthAction] {
+        let node = picture.observer
+        let others = facts.members.map { $0.node }.filter { $0 != node }
+        detector.observe(others, links: facts.links, now: awake)
+        watchdog.observe(facts.openWrites, now: awake)
+        var own = Heartbeat()
+        own.version = facts.version
+        own.supportedLevel = facts.supportedLevel
+        own.channels = policy.routes.map { $0.channel }.sorted()
+        own.backupAgeSeconds = facts.backupAgeSeconds
+        own.peers = detector.reports
+        own.replicas = facts.replicas
+        own.findings =
+            NodeChecks(node: node, facts: facts, peers: own.peers, isDiskStalled: watchdog.isStalled).findings
+        picture.nodes = facts.members.map { [detector, awake] member in
+            ClusterPicture.Entry(
+                member: member,
+                liveness: member.node == node ? .up : detector.verdict(on: member.node, now: awake),
+                heartbeat: member.node == node ? own : detector.heartbeat(of: member.node, now: awake)
+            )
+        }
+        // A change goes out at once: the leader waits for it before it calls a node down.
+        let peers = own.peers.map { $0.liveness }
+        guard !others.isEmpty, awake - lastSent.time >= Self.heartbeatInterval || peers != lastSent.peers else {
+            return []
+        }
+        lastSent = (awake, peers)
+        return [.send(own, to: others)]
+    }
+
+    /// A node steps aside only for others that are better off: when shared storage stalls, all must stay.
+    private mutating func guardDisk() -> [HealthAction] {
+        let stepsAside = watchdog.isStalled && picture.isObserverDispensable
+        if stepsAside, watchdog.isHopeless {
+            return [.leave(reason: "a write to the log's disk has not returned for \(watchdog.wait / 1_000) s")]
+        }
+        guard mayLead == stepsAside else { return [] }
+        mayLead = !stepsAside
+        return [.mayLead(mayLead)]
+    }
+}

@@ -1,0 +1,89 @@
+import Alarms
+import Identifiers
+
+extension NodeID {
+    /// The source of alarms about the node.
+    var source: String { "node-\(self)" }
+}
+
+/// What a node finds wrong with itself.
+struct NodeChecks {
+    private static let clockLimitMilliseconds: UInt64 = 500
+    private static let lowDiskBytes: UInt64 = 1 << 30
+    private static let day: Int64 = 86_400
+
+    let node: NodeID
+    let facts: NodeFacts
+    let peers: [PeerReport]
+    let isDiskStalled: Bool
+
+    var findings: [Finding] {
+        let stall = isDiskStalled ? finding(.diskStalled, .critical, "writes to its disk take more than 2 s") : nil
+        let state = facts.stateTrouble.map { finding(.stateMismatch, .critical, $0) }
+        let damage = facts.fileDamage.map { finding(.fileDamage, .critical, $0) }
+        return [stall, space, memory, clock, certificate, state, damage].compactMap { $0 }
+    }
+
+    private func finding(_ kind: AlarmKind, _ severity: Severity, _ text: String) -> Finding {
+        kind.finding(severity, node.source, "Node \(node): \(text).")
+    }
+
+    private var space: Finding? {
+        guard let (available, total) = facts.disk else { return nil }
+        if facts.isRefusingCommands {
+            let stopped = facts.isReplicationPaused && !peers.isEmpty ? "executing and replicating" : "executing"
+            return finding(.diskSpace, .critical, "its disk is nearly full, so it has stopped \(stopped) commands")
+        }
+        guard available < min(Self.lowDiskBytes, total / 4) else { return nil }
+        return finding(.diskSpace, .warning, "only \(available >> 20) MiB are free on its disk")
+    }
+
+    private var memory: Finding? {
+        guard let (resident, limit) = facts.memory, resident > limit / 10 * 9 else { return nil }
+        return finding(.memoryHigh, .warning, "it uses \(resident >> 20) of \(limit >> 20) MiB of memory")
+    }
+
+    private var clock: Finding? {
+        if let trouble = facts.timeTrouble { return finding(.clockSkew, .critical, trouble) }
+        let offsets = peers.filter { $0.liveness == .up }.compactMap { facts.links[$0.node]?.clockOffsetMilliseconds }
+        let large = offsets.map(\.magnitude).filter { $0 > Self.clockLimitMilliseconds }
+        guard large.count * 2 > offsets.count, let offset = large.min() else { return nil }
+        return finding(.clockSkew, .warning, "its clock differs from the others' by \(offset) ms")
+    }
+
+    private var certificate: Finding? {
+        guard let left = facts.certificateSecondsLeft, left <= 30 * Self.day else { return nil }
+        let severity: Severity = left <= Self.day ? .critical : left <= 7 * Self.day ? .warning : .info
+        let when = left <= 0 ? "has expired" : "expires in \(spoken(seconds: left))"
+        return finding(.certificateExpiry, severity, "its certificate, or the authority's, \(when)")
+    }
+}
+
+extension NodeFacts.Backlog {
+    func findings(_ policy: AlarmPolicy) -> [Finding] {
+        var found: [Finding] = []
+        if openIncidents > policy.openIncidents {
+            let text = "Open incidents: \(openIncidents), above the threshold of \(policy.openIncidents)."
+            found.append(AlarmKind.incidents.finding(.warning, "engine", text))
+        }
+        if timerDelaySeconds > policy.timerDelaySeconds {
+            let text = "Timers are up to \(spoken(seconds: timerDelaySeconds)) late (\(dueTimers) due)."
+            found.append(AlarmKind.timersOverdue.finding(.warning, "engine", text))
+        }
+        let unattended = jobs.filter { !$0.value.isWorkedOn && $0.value.oldestSeconds > policy.jobWaitSeconds }
+        for (type, queue) in unattended.sorted(by: { $0.key < $1.key }) {
+            let text =
+                "No worker takes jobs of type '\(type.prefix(100))': \(queue.waiting) waiting, "
+                + "the oldest for \(spoken(seconds: queue.oldestSeconds))."
+            found.append(AlarmKind.jobsUnattended.finding(.warning, "job-\(type)", text))
+        }
+        return found
+    }
+}
+
+/// A duration in the largest unit of which it has at least two.
+func spoken(seconds: Int64) -> String {
+    let units: [(seconds: Int64, name: String)] = [(86_400, "days"), (3_600, "hours"), (60, "minutes")]
+    guard let unit = units.first(where: { seconds >= 2 * $0.seconds }) else { return "\(seconds) s" }
+    return "\(seconds / unit.seconds) \(unit.name)"
+}

@@ -1,0 +1,77 @@
+package import Identifiers
+
+/// Everything that a node measures for its `HealthMonitor`.
+package struct NodeFacts: Sendable {
+    /// A member of the cluster.
+    package struct Member: Hashable, Sendable {
+        package var node: NodeID
+        package var isVoter: Bool
+        package var site: String?
+
+        package init(node: NodeID, isVoter: Bool, site: String? = nil) {
+            self.node = node
+            self.isVoter = isVoter
+            self.site = site
+        }
+    }
+
+    /// What the transport knows of another node.
+    package struct Link: Hashable, Sendable {
+        /// Any change is a sign of life, so a heartbeat that waits behind other traffic does no harm.
+        package var receivedBytes: UInt64 = 0
+        package var isRefused = false
+        package var hasSaidGoodbye = false
+        package var roundTripMicroseconds: Int64?
+        package var clockOffsetMilliseconds: Int64?
+
+        package init() {}
+    }
+
+    /// What waits in the engine.
+    package struct Backlog: Hashable, Sendable {
+        package var openIncidents: Int64 = 0
+        package var dueTimers: Int64 = 0
+        /// By how much the earliest timer is late.
+        package var timerDelaySeconds: Int64 = 0
+        /// By job type.
+        package var jobs: [String: JobQueue] = [:]
+
+        package init() {}
+    }
+
+    /// The jobs of one type that wait for a worker.
+    package struct JobQueue: Hashable, Sendable {
+        package var waiting: Int64 = 0
+        package var oldestSeconds: Int64 = 0
+        /// Whether some worker holds a job of this type.
+        package var isWorkedOn = false
+
+        package init() {}
+    }
+
+    /// This node included, by id; empty for a node that has yet to join.
+    package var members: [Member] = []
+    package var links: [NodeID: Link] = [:]
+    package var replicas: [ReplicaProgress] = []
+    package var version = ""
+    package var supportedLevel: UInt64 = 1
+    /// For each group that is writing to the log, a number that differs from write to write.
+    package var openWrites: [GroupID: UInt64] = [:]
+    package var disk: (available: UInt64, total: UInt64)?
+    package var isRefusingCommands = false
+    package var isReplicationPaused = false
+    package var memory: (resident: UInt64, limit: UInt64)?
+    /// Of the node's certificate or the authority's, whichever expires first.
+    package var certificateSecondsLeft: Int64?
+    /// Why its state differs from the others' or cannot advance.
+    package var stateTrouble: String?
+    package var fileDamage: String?
+    /// Why its groups' time stands still.
+    package var timeTrouble: String?
+    /// Of the newest backup that this node knows; nil where none is expected.
+    package var backupAgeSeconds: Int64?
+    /// Nil until it has been counted.
+    package var backlog: Backlog?
+
+    package init() {}
+}

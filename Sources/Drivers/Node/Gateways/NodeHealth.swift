@@ -1,0 +1,42 @@
+package import Alarms
+package import Gateway
+package import Health
+package import Outcomes
+import ProcessEngine
+import Synchronization
+
+/// Shows nodes and alarms, and takes what operators do about them.
+package struct NodeHealth: HealthGateway {
+    let runner: HealthRunner
+    let sensors: HealthSensors
+    let groups: NodeGroups
+
+    package var picture: ClusterPicture { runner.monitor.withLock { $0.picture } }
+    package var board: AlarmBoard { runner.board }
+    package var metricsText: String { HealthMetrics(self).text }
+
+    package func change(_ change: AlarmChange, timeout: Duration) async -> RequestOutcome {
+        let outcome = await runner.record([change], timeout: timeout)
+        guard outcome == .done else { return outcome }
+        // So that the next look at this node shows it: a change that has arrived changes nothing a second time.
+        for _ in 0..<200 {
+            let board = board
+            var book = board.book
+            try? book.apply(change, at: board.now)
+            if book == board.book { break }
+            try? await Task.sleep(for: .milliseconds(10))
+        }
+        return outcome
+    }
+
+    package func test(channel: String) async -> RequestOutcome {
+        let board = board
+        guard board.channels.contains(channel) else {
+            let known = board.channels.isEmpty ? "none; see 'serve --alarms'" : board.channels.joined(separator: ", ")
+            let reason = "Expected a channel of this node (\(known)), but got '\(channel.prefix(64))'"
+            return .answered(.rejected(Rejection(.notFound, reason)))
+        }
+        let error = await runner.send(.test(channel: channel, node: picture.observer, at: board.now))
+        return error.map { .impossible(reason: "the notification was not delivered: \($0)") } ?? .done
+    }
+}

@@ -1,0 +1,164 @@
+import Alarms
+import Channels
+import ClusterTransport
+import Gateway
+import Health
+import Identifiers
+import Logging
+import Outcomes
+import ProcessEngine
+import ReplicaCore
+import Synchronization
+
+/// Runs the node's `HealthMonitor` on a thread that never touches a disk, and does what it says.
+final class HealthRunner: Sendable {
+    /// Never ahead and never moved, unlike that of the groups.
+    let clock = NodeClock()
+    let startTime = NodeClock.wall
+    let monitor: Mutex<HealthMonitor>
+    /// By channel.
+    let attempts = Mutex<[String: (delivered: UInt64, failed: UInt64)]>([:])
+    private let base: NodeBase
+    private let right: LeadershipRight
+    private let notifier: Mutex<Notifier>
+    /// The last heartbeat of each peer since the last tick: the transport's thread never waits for a tick to end.
+    private let arrived = Mutex<[NodeID: (heartbeat: Heartbeat, time: WallTime)]>([:])
+    private let signal = StopSignal()
+
+    /// - Throws: if the settings for alarms cannot be used.
+    init(_ base: NodeBase, right: LeadershipRight) throws {
+        let notifier = try Self.loadNotifier(base)
+        self.base = base
+        self.right = right
+        self.notifier = Mutex(notifier)
+        monitor = Mutex(HealthMonitor(node: base.node, policy: notifier.settings.policy, now: clock.now))
+    }
+
+    private static func loadNotifier(_ base: NodeBase) throws -> Notifier {
+        var settings = AlarmSettings()
+        if let path = base.configuration.alarmsFile {
+            guard let bytes = try DataFolder.readFile(path, limit: AlarmSettings.byteLimit) else {
+                throw NodeFailure("Expected the settings for alarms in '\(path)', but there is no such file")
+            }
+            do { settings = try AlarmSettings(parsing: bytes) } catch { throw NodeFailure("\(path): \(error)") }
+        }
+        return try Notifier(settings, clusterID: base.folder.identity.clusterID, node: base.node)
+    }
+
+    func reloadSettings() {
+        guard base.configuration.alarmsFile != nil else { return }
+        do {
+            let loaded = try Self.loadNotifier(base)
+            notifier.withLock { $0 = loaded }
+            monitor.withLock { $0.setPolicy(loaded.settings.policy) }
+            base.logger.notice("reloaded the settings for alarms")
+        } catch {
+            base.logger.error(
+                "the new settings for alarms cannot be used; the old ones stay",
+                metadata: ["error": "\(error)"]
+            )
+        }
+    }
+
+    func start(_ sensors: HealthSensors) { startThread("health") { [self] in run(sensors) } }
+
+    func stop() { signal.stop() }
+
+    func receive(_ heartbeat: Heartbeat, from node: NodeID) { arrived.withLock { $0[node] = (heartbeat, clock.now) } }
+
+    var board: AlarmBoard {
+        let own = monitor.withLock { $0.ownBook }
+        let settings = notifier.withLock { $0.settings }
+        return AlarmBoard(
+            book: own ?? shared.book,
+            isWithoutQuorum: own != nil,
+            now: GroupTime(by: clock.now),
+            runbook: settings.runbook,
+            channels: settings.policy.routes.map { $0.channel }
+        )
+    }
+
+    private var shared: SharedAlarms {
+        let runner = base.groups.cluster
+        let (book, ledTerm) = runner.vitals.alarms.withLock { $0 }
+        return SharedAlarms(book: book, isCurrent: runner.view.withLock { $0.term == ledTerm && $0.damage == nil })
+    }
+
+    private func run(_ sensors: HealthSensors) {
+        var logged: [String: Severity] = [:]
+        while signal.rest(seconds: Double(HealthMonitor.tickInterval) / 1_000) {
+            let links = sensors.links()
+            var facts = sensors.facts
+            facts.links = links
+            let (heartbeats, shared) = (arrived.withLock { exchange(&$0, with: [:]) }, shared)
+            let (actions, own) = monitor.withLock { monitor in
+                for (node, (heartbeat, time)) in heartbeats { monitor.receive(heartbeat, from: node, now: time) }
+                return (monitor.tick(facts, shared: shared, now: clock.now), monitor.ownBook)
+            }
+            for action in actions where !signal.isStopping { perform(action) }
+            logged = log(own ?? shared.book, after: logged)
+        }
+    }
+
+    private func perform(_ action: HealthAction) {
+        switch action {
+        case .send(let heartbeat, let nodes):
+            let payload = ForwardedRequest.heartbeat(heartbeat).encoded()
+            for node in nodes { base.link?.ask(payload, of: node, timeout: .seconds(1), as: RequestTicket()) { _ in } }
+        case .record(let changes):
+            Task {
+                let outcome = await record(changes, timeout: .seconds(5))
+                monitor.withLock { $0.recorded(isDone: outcome == .done, now: clock.now) }
+            }
+        case .notify(let notice):
+            Task {
+                let error = await send(notice)
+                monitor.withLock { $0.notified(channel: notice.channel, error: error, now: clock.now) }
+            }
+        case .mayLead(let may): right.set(.disk, isRaised: !may)
+        case .leave(let reason): base.configuration.onFailure(reason)
+        }
+    }
+
+    func record(_ changes: [AlarmChange], timeout: Duration) async -> RequestOutcome {
+        let command = Command(ChangeAlarms(changes, at: GroupTime(by: clock.now)))
+        return await base.groups.cluster.requests.ask(.command(command), timeout: timeout)
+    }
+
+    /// - Returns: why it was not delivered; nil if it was.
+    func send(_ notice: AlarmNotice) async -> String? {
+        do {
+            try await notifier.withLock { $0 }.send(notice)
+            attempts.withLock { $0[notice.channel, default: (0, 0)].delivered += 1 }
+            return nil
+        } catch {
+            attempts.withLock { $0[notice.channel, default: (0, 0)].failed += 1 }
+            base.logger.warning(
+                "a notification failed",
+                metadata: ["channel": "\(notice.channel)", "error": "\(error)"]
+            )
+            return "\(error)"
+        }
+    }
+
+    /// Every node's log has every alarm, whether or not there are channels.
+    ///
+    /// - Returns: the open alarms.
+    private func log(_ book: AlarmBook, after logged: [String: Severity]) -> [String: Severity] {
+        var open: [String: Severity] = [:]
+        for alarm in book.alarms where alarm.isOpen {
+            let finding = alarm.finding
+            open[alarm.name] = finding.severity
+            guard logged[alarm.name] != finding.severity else { continue }
+            base.logger.log(
+                level: finding.severity == .critical ? .error : .warning,
+                "alarm raised",
+                metadata: ["alarm": "\(alarm.name)", "summary": "\(finding.summary)"]
+            )
+        }
+        for name in logged.keys where open[name] == nil {
+            base.logger.notice("alarm cleared", metadata: ["alarm": "\(name)"])
+        }
+        return open
+    }
+}

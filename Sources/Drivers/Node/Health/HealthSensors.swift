@@ -1,0 +1,154 @@
+import ClusterCertificates
+import ClusterTransport
+import Dispatch
+import Health
+import Identifiers
+import Logging
+import ProcessEngine
+import RaftCore
+import ReplicaCore
+import StateStore
+import Synchronization
+
+/// Measures the `NodeFacts`. Whatever needs the disk is measured on a thread of its own, so that a node whose disk
+/// hangs can still say so.
+final class HealthSensors: Sendable {
+    /// Counting the backlog rests for at least so many milliseconds, and for so many times as long as it took.
+    private static let countInterval: Int64 = 10_000
+    private static let countRestFactor: Int64 = 200
+
+    private let base: NodeBase
+    private let files: GroupFiles
+    private let timeWatch: TimeWatch
+    /// Nil for a node that is alone.
+    private let certificates: String?
+    private let measured = Mutex(NodeFacts())
+    private let expiry = Mutex<Int64?>(nil)
+    private let signal = StopSignal()
+
+    init(_ base: NodeBase, files: GroupFiles, timeWatch: TimeWatch, certificates: String?) {
+        self.base = base
+        self.files = files
+        self.timeWatch = timeWatch
+        self.certificates = certificates
+        readCertificates()
+    }
+
+    func start() { startThread("health-sensors") { [self] in run() } }
+
+    func stop() { signal.stop() }
+
+    /// When the certificates in use stop working, in seconds since 1970.
+    var certificateExpiry: Int64? { expiry.withLock { $0 } }
+
+    /// Called when certificates are taken into use: a renewed file that was never loaded does not help.
+    func readCertificates() {
+        guard let certificates, let all = try? CertificateSummary.read(certificates) else { return }
+        let own = all.filter { $0.subject?.nodeID != nil }.compactMap { $0.notAfter }.min()
+        // While an authority is being replaced, the old one is listed beside the new one.
+        let authority = all.filter { $0.subject?.nodeID == nil }.compactMap { $0.notAfter }.max()
+        expiry.withLock { $0 = [own, authority].compactMap { $0 }.min() }
+    }
+
+    /// Everything but the links.
+    var facts: NodeFacts {
+        var facts = measured.withLock { $0 }
+        let (members, level) = base.groups.cluster.view.withLock { ($0.membership.configuration, $0.supportedLevel) }
+        facts.members = members.allMembers.sorted().map {
+            NodeFacts.Member(node: $0, isVoter: members.allVoters.contains($0))
+        }
+        facts.version = base.configuration.version
+        facts.supportedLevel = UInt64(level.rawValue)
+        facts.certificateSecondsLeft = certificateExpiry.map { $0 - NodeClock.wall.rawValue / 1_000 }
+        facts.fileDamage = base.damages.trouble
+        facts.timeTrouble = timeWatch.trouble
+        for runner in base.groups.all { Self.add(runner, to: &facts) }
+        return facts
+    }
+
+    private static func add(_ runner: GroupRunner, to facts: inout NodeFacts) {
+        let view = runner.view.withLock { $0 }
+        var replica = ReplicaProgress(group: runner.group)
+        replica.isLeader = view.isLeader
+        replica.term = view.term
+        replica.commitIndex = view.commitIndex
+        replica.appliedIndex = view.readableIndex
+        replica.commands = view.statistics.commands
+        facts.replicas.append(replica)
+        let mark = runner.vitals.writeMark.load(ordering: .relaxed)
+        if !mark.isMultiple(of: 2) { facts.openWrites[runner.group] = mark }
+        if view.trouble != nil { facts.isRefusingCommands = true }
+        if runner.vitals.isReplicationPaused.load(ordering: .relaxed) { facts.isReplicationPaused = true }
+        facts.stateTrouble = facts.stateTrouble ?? NodeStatus.standing(view, group: runner.group).reason
+    }
+
+    /// Waits for the transport's thread: for as long as that is held up, this node counts as paused.
+    func links() -> [NodeID: NodeFacts.Link] {
+        guard let transport = base.link?.files else { return [:] }
+        let peers = Mutex<[TransportPeerStatus]>([])
+        let answered = DispatchSemaphore(value: 0)
+        transport.status { found in
+            peers.withLock { $0 = found }
+            answered.signal()
+        }
+        _ = answered.wait(timeout: .now() + 5)
+        var links: [NodeID: NodeFacts.Link] = [:]
+        for peer in peers.withLock({ $0 }) {
+            var link = NodeFacts.Link()
+            link.receivedBytes = peer.receivedBytes
+            link.isRefused = peer.isPortRefused
+            link.hasSaidGoodbye = peer.hasSaidGoodbye
+            link.roundTripMicroseconds = peer.roundTripMicroseconds
+            link.clockOffsetMilliseconds = peer.clockOffsetMicroseconds.map { $0 / 1_000 }
+            links[peer.node] = link
+        }
+        return links
+    }
+
+    // MARK: What takes time
+
+    private func run() {
+        let clock = NodeClock()
+        var nextCount = clock.now + 1_000
+        repeat {
+            let disk = base.folder.space()
+            let memory = ProcessFigures.residentBytes.map { (resident: $0, limit: ProcessFigures.memoryLimitBytes) }
+            measured.withLock { ($0.disk, $0.memory) = (disk, memory) }
+            let start = clock.now
+            guard start >= nextCount else { continue }
+            do {
+                let backlog = try countBacklog()
+                measured.withLock { $0.backlog = backlog }
+            } catch {
+                // Damage is the scan's to report; a state that was just replaced is counted next time.
+                base.logger.info("the backlog cannot be counted now", metadata: ["error": "\(error)"])
+                measured.withLock { $0.backlog = nil }
+            }
+            let rest = min((clock.now - start) * Self.countRestFactor, 6 * Self.countInterval)
+            nextCount = clock.now + max(Self.countInterval, rest)
+        } while signal.rest(seconds: 1)
+    }
+
+    private func countBacklog() throws -> NodeFacts.Backlog {
+        var backlog = NodeFacts.Backlog()
+        var inWork: Set<String> = []
+        let now = GroupTime(by: base.clock.now)
+        func age(_ time: GroupTime) -> Int64 { now.rawValue / 1_000 - time.rawValue / 1_000 }
+        for (group, source) in files.all where group != .cluster {
+            let file = source.folder.file(of: source.generation)
+            let work = try WaitingWork(in: file, now: now) { [signal] in !signal.isStopping }
+            backlog.openIncidents += work.openIncidents
+            backlog.dueTimers += work.dueTimers
+            backlog.timerDelaySeconds = max(backlog.timerDelaySeconds, age(work.earliestTimer ?? now))
+            inWork.formUnion(work.typesInWork)
+            for (type, count, since) in work.jobs {
+                var queue = backlog.jobs[type] ?? NodeFacts.JobQueue()
+                queue.waiting += count
+                queue.oldestSeconds = max(queue.oldestSeconds, age(since))
+                backlog.jobs[type] = queue
+            }
+        }
+        for type in inWork { backlog.jobs[type]?.isWorkedOn = true }
+        return backlog
+    }
+}

@@ -1,0 +1,153 @@
+import Alarms
+import Foundation
+package import Health
+import JSON
+
+/// Why settings cannot be used, or why a notification was not delivered.
+package struct ChannelFailure: Error, Hashable, CustomStringConvertible {
+    package let description: String
+
+    init(_ description: String) { self.description = description }
+}
+
+/// Where a channel's notifications go.
+enum Destination: Sendable {
+    case webhook(Endpoint, key: [UInt8])
+    case mail(Endpoint, Envelope)
+    case alertmanager(Endpoint)
+    case deadMan(Endpoint)
+    case command([String])
+    case syslog(socket: String)
+
+    var audience: AlarmRoute.Audience {
+        switch self {
+        case .webhook, .mail, .command, .syslog: .people
+        case .alertmanager: .aggregator
+        case .deadMan: .deadMan
+        }
+    }
+
+    var needsLibcurl: Bool {
+        switch self {
+        case .webhook, .mail, .alertmanager, .deadMan: true
+        case .command, .syslog: false
+        }
+    }
+}
+
+/// The file that `thalweg serve --alarms` names (`docs/alarms.md`).
+package struct AlarmSettings: Sendable {
+    package static let byteLimit = 256 << 10
+
+    package private(set) var policy = AlarmPolicy()
+    package private(set) var runbook = "docs/runbook.md"
+    private(set) var clusterName: String?
+    private(set) var allowedNetworks: [Network] = []
+    private(set) var channels: [String: (destination: Destination, timeoutSeconds: Int)] = [:]
+
+    /// The defaults, and no channel.
+    package init() {}
+
+    /// - Throws: `JSONError` or `ChannelFailure`.
+    package init(parsing bytes: [UInt8]) throws {
+        var object = try SettingsObject(try JSONParser.parse(bytes), place: "the file")
+        clusterName = try object.take("clusterName", Self.name) { $0.line(where: Finding.isName) }
+        runbook = try object.text("runbook") ?? runbook
+        let networks = try object.take("allowedNetworks", "a list of networks like 10.0.0.0/8") { value in
+            value.lines { Network($0) != nil }
+        }
+        allowedNetworks = networks?.compactMap { Network($0) } ?? []
+        policy.clearDelaySeconds = try object.number("clearDelaySeconds") ?? policy.clearDelaySeconds
+        policy.openIncidents = try object.number("openIncidents", in: 0...1_000_000_000) ?? policy.openIncidents
+        policy.timerDelaySeconds = try object.number("timerDelaySeconds") ?? policy.timerDelaySeconds
+        policy.jobWaitSeconds = try object.number("jobWaitSeconds") ?? policy.jobWaitSeconds
+        policy.backupAgeSeconds = try object.number("backupAgeSeconds") ?? policy.backupAgeSeconds
+        let list = try object.take("channels", "a list of at most \(AlarmBook.channelLimit) channels") { value in
+            value.arrayValue.flatMap { $0.count <= AlarmBook.channelLimit ? $0 : nil }
+        }
+        try object.finish()
+        for (index, value) in (list ?? []).enumerated() { try addChannel(value, place: "channel \(index + 1)") }
+    }
+
+    private static let name = "a name of letters, digits, dots, hyphens and underscores"
+
+    private mutating func addChannel(_ value: JSONValue, place: String) throws {
+        var object = try SettingsObject(value, place: place)
+        let name = try object.require("name", Self.name) { $0.line { Finding.isName("channel-\($0)") } }
+        guard channels[name] == nil else { throw ChannelFailure("Expected one channel '\(name)', but got two") }
+        let destination = try Self.destination(&object)
+        var route = AlarmRoute(channel: name, audience: destination.audience)
+        if route.audience != .deadMan {
+            let severity = try object.take("minimumSeverity", "info, warning or critical") { value in
+                Severity.allCases.first { $0.name == value.stringValue }
+            }
+            let patterns = try object.take("match", "a list of alarm ids, kinds or sources") {
+                $0.lines(where: Finding.isPattern)
+            }
+            route.minimumSeverity = severity ?? route.minimumSeverity
+            route.patterns = patterns ?? route.patterns
+        }
+        route.repeatSeconds = try object.number("repeatSeconds") ?? route.repeatSeconds
+        channels[name] = (destination, Int(try object.number("timeoutSeconds", in: 1...60) ?? 10))
+        policy.routes.append(route)
+        try object.finish()
+    }
+
+    private static func destination(_ object: inout SettingsObject) throws -> Destination {
+        let types = "webhook, mail, alertmanager, dead-man, command or syslog"
+        switch try object.require("type", types, { $0.line() }) {
+        case "webhook":
+            let key = try object.require("secret", "'whsec_' followed by 24 to 64 bytes in Base64", signingKey)
+            return .webhook(try endpoint(&object, scheme: "http"), key: key)
+        case "mail":
+            let endpoint = try endpoint(&object, scheme: "smtp")
+            let envelope = Envelope(
+                sender: try object.require("from", "an e-mail address") { $0.line(where: isMailAddress) },
+                recipients: try object.require("to", "a list of e-mail addresses") { $0.lines(where: isMailAddress) },
+                requiresTLS: try object.take("tls", "true or false", { $0.boolValue }) ?? true
+            )
+            guard envelope.requiresTLS || endpoint.password == nil else {
+                throw ChannelFailure("Expected TLS for a mail server that is sent a password, but 'tls' is false")
+            }
+            return .mail(endpoint, envelope)
+        case "alertmanager":
+            var endpoint = try endpoint(&object, scheme: "http")
+            if endpoint.url.hasSuffix("/") { endpoint.url.removeLast() }
+            if !endpoint.url.hasSuffix("/api/v2/alerts") { endpoint.url += "/api/v2/alerts" }
+            return .alertmanager(endpoint)
+        case "dead-man": return .deadMan(try endpoint(&object, scheme: "http"))
+        case "command":
+            let words = try object.require("command", "a list of a program's absolute path and its arguments") {
+                $0.lines().flatMap { $0[0].hasPrefix("/") ? $0 : nil }
+            }
+            return .command(words)
+        case "syslog":
+            let path = try object.take("socket", "a path of at most 107 bytes") { $0.line { $0.utf8.count <= 107 } }
+            return .syslog(socket: path ?? "/dev/log")
+        case let other: throw ChannelFailure("Expected a channel of type \(types), but got '\(other.prefix(64))'")
+        }
+    }
+
+    private static func endpoint(_ object: inout SettingsObject, scheme: String) throws -> Endpoint {
+        let url = try object.require("url", "a URL that starts with \(scheme):// or \(scheme)s://") { value in
+            value.line { $0.hasPrefix("\(scheme)://") || $0.hasPrefix("\(scheme)s://") }
+        }
+        return Endpoint(
+            url: url,
+            user: try object.text("user"),
+            password: try object.text("password"),
+            authorityFile: try object.text("caFile")
+        )
+    }
+
+    private static func signingKey(_ value: JSONValue) -> [UInt8]? {
+        guard let text = value.line(), text.hasPrefix("whsec_"),
+            let key = Data(base64Encoded: String(text.dropFirst(6)))
+        else { return nil }
+        return (24...64).contains(key.count) ? Array(key) : nil
+    }
+
+    private static func isMailAddress(_ text: String) -> Bool {
+        text.split(separator: "@").count == 2 && text.allSatisfy { $0.isASCII && !" <>,;\"".contains($0) }
+    }
+}

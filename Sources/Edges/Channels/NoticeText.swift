@@ -1,0 +1,140 @@
+import Alarms
+import COpenSSL
+import Foundation
+import Health
+import Identifiers
+import JSON
+
+/// A notice in the forms that channels send.
+struct NoticeText {
+    /// A summary names so many alarms and counts the rest.
+    private static let listLimit = 20
+
+    let notice: AlarmNotice
+    let cluster: String
+    let node: NodeID
+    let runbook: String
+    let now: Date
+
+    private var single: AlarmView? { notice.alarms.count == 1 ? notice.alarms.first : nil }
+    /// Of the worst open alarm.
+    private var severity: Severity? { notice.alarms.filter { $0.record.isOpen }.map { $0.finding.severity }.max() }
+
+    /// Such as `[prod] CRITICAL node-down:node-3`. Always ASCII.
+    var subject: String {
+        let what = single?.record.name ?? "\(notice.alarms.count) alarms"
+        let remark = notice.isWithoutQuorum ? " (no quorum, from node \(node))" : ""
+        return "[\(cluster)] \(severity?.name.uppercased() ?? "CLEARED") \(what)\(remark)"
+    }
+
+    /// For people.
+    var lines: [String] {
+        guard let alarm = single else {
+            let listed = notice.alarms.prefix(Self.listLimit).map { alarm in
+                "\(alarm.record.isOpen ? alarm.finding.severity.name : "cleared"): \(alarm.finding.summary)"
+            }
+            let rest = notice.alarms.count - listed.count
+            return listed + [(rest > 0 ? "And \(rest) more. " : "") + "Run 'thalweg alarms' to see them all."]
+        }
+        let since = Self.text(alarm.record.firstSeenAt)
+        let count = alarm.record.count > 1 ? " (\(alarm.record.count) times)" : ""
+        guard alarm.record.isOpen else {
+            let span = "It lasted from \(since) to \(Self.text(alarm.record.lastSeenAt))\(count)."
+            return ["This is over: \(alarm.finding.summary)", span]
+        }
+        return [
+            alarm.finding.summary, "Next step: \(alarm.nextStep)", "Since: \(since)\(count)",
+            "Runbook: \(runbook)#\(alarm.finding.kind)",
+        ]
+    }
+
+    /// CloudEvents 1.0, structured mode.
+    var cloudEvent: String {
+        let type = single.map { $0.record.isOpen ? "raised" : "cleared" } ?? "summary"
+        let alarms = notice.alarms.prefix(Self.listLimit).map { $0.document(runbook: runbook, time: Self.text) }
+        let data = JSONValue(members: [
+            "title": .string(subject), "text": .string(lines.joined(separator: "\n")),
+            "sender": .string("node-\(node)"),
+            "noQuorum": .bool(notice.isWithoutQuorum), "total": .int(Int64(notice.alarms.count)),
+            "alarms": .array(alarms),
+        ])
+        let event = JSONValue(members: [
+            "specversion": .string("1.0"), "id": .string(notice.id), "source": .string("urn:thalweg:\(cluster)"),
+            "type": .string("thalweg.alarm.\(type)"), "subject": .string(single?.record.name ?? "summary"),
+            "time": .string(now.formatted(Self.timeStyle)), "datacontenttype": .string("application/json"),
+            "data": data,
+        ])
+        return String(decoding: event.serialized(), as: UTF8.self)
+    }
+
+    /// As Standard Webhooks 1.0 has them.
+    func webhookHeaders(body: String, key: [UInt8]) throws -> [String] {
+        let timestamp = Int64(now.timeIntervalSince1970)
+        let signed = Array("\(notice.id).\(timestamp).\(body)".utf8)
+        var signature = [UInt8](repeating: 0, count: 32)
+        guard HMAC(EVP_sha256(), key, Int32(key.count), signed, signed.count, &signature, nil) != nil else {
+            throw ChannelFailure("OpenSSL cannot sign the notification")
+        }
+        return [
+            "Content-Type: application/cloudevents+json", "webhook-id: \(notice.id)", "webhook-timestamp: \(timestamp)",
+            "webhook-signature: v1,\(Data(signature).base64EncodedString())",
+        ]
+    }
+
+    /// RFC 5322. Mail systems drop a repetition by its `Message-ID`.
+    func mail(_ envelope: Envelope) -> String {
+        let date = DateFormatter()
+        date.locale = Locale(identifier: "en_US_POSIX")
+        date.timeZone = .gmt
+        date.dateFormat = "EEE, dd MMM yyyy HH:mm:ss Z"
+        let body = Data((lines + [""]).joined(separator: "\r\n").utf8).base64EncodedString(
+            options: [.lineLength76Characters, .endLineWithCarriageReturn, .endLineWithLineFeed]
+        )
+        return [
+            "From: \(envelope.sender)", "To: \(envelope.recipients.joined(separator: ",\r\n "))", "Subject: \(subject)",
+            "Date: \(date.string(from: now))", "Message-ID: <\(notice.id)@\(cluster).thalweg.invalid>",
+            "Auto-Submitted: auto-generated", "MIME-Version: 1.0", "Content-Type: text/plain; charset=utf-8",
+            "Content-Transfer-Encoding: base64", "", body, "",
+        ].joined(separator: "\r\n")
+    }
+
+    /// For Alertmanager's API v2. As with Prometheus, an alert outlasts three repetitions that get lost.
+    func alerts(repeatSeconds: Int64) -> String {
+        let expiry = now.addingTimeInterval(Double(4 * repeatSeconds)).formatted(Self.timeStyle)
+        let alerts = notice.alarms.map { alarm in
+            let labels = JSONValue(members: [
+                "alertname": .string(alarm.finding.kind), "source": .string(alarm.finding.source),
+                "severity": .string(alarm.finding.severity.name), "cluster": .string(cluster),
+            ])
+            let annotations = JSONValue(members: [
+                "summary": .string(alarm.finding.summary), "description": .string(alarm.nextStep),
+                "runbook_url": .string("\(runbook)#\(alarm.finding.kind)"),
+            ])
+            let start = alarm.record.firstSeenAt
+            let end = alarm.record.clearedAt.map { Self.text(max($0, start)) } ?? expiry
+            return JSONValue(members: [
+                "labels": labels, "annotations": annotations, "startsAt": .string(Self.text(start)),
+                "endsAt": .string(end),
+            ])
+        }
+        return String(decoding: JSONValue.array(alerts).serialized(), as: UTF8.self)
+    }
+
+    /// What syslog(3) would write for the facility `daemon`.
+    var syslogLine: String {
+        let level =
+            switch severity {
+            case .critical: 2
+            case .warning: 4
+            case .info, nil: 5
+            }
+        return "<\(3 * 8 + level)>thalweg: \(subject): \(lines.joined(separator: " "))"
+    }
+
+    private static let timeStyle = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
+
+    private static func text(_ time: GroupTime) -> String {
+        // Half a millisecond more, because the format rounds down.
+        Date(timeIntervalSince1970: (Double(time.rawValue) + 0.5) / 1_000).formatted(timeStyle)
+    }
+}

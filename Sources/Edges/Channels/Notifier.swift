@@ -1,0 +1,101 @@
+import CCurl
+import Foundation
+package import Health
+package import Identifiers
+import Subprocess
+import SystemPackage
+
+/// Sends notices to the channels of a node. Makes one attempt; when to make another is not decided here.
+package struct Notifier: Sendable {
+    package let settings: AlarmSettings
+    private let cluster: String
+    private let node: NodeID
+
+    /// - Throws: `ChannelFailure` if a channel needs libcurl and that is missing.
+    package init(_ settings: AlarmSettings, clusterID: String, node: NodeID) throws {
+        if settings.channels.values.contains(where: { $0.destination.needsLibcurl }), !ccurl_load() {
+            throw ChannelFailure("Expected libcurl.so.4 for these channels, but it is missing: install libcurl4")
+        }
+        self.settings = settings
+        self.node = node
+        cluster = settings.clusterName ?? clusterID
+    }
+
+    /// Returns when the receiver has accepted the notice; throws within the channel's time-out otherwise.
+    package func send(_ notice: AlarmNotice) async throws {
+        guard let (destination, timeout) = settings.channels[notice.channel],
+            let route = settings.policy.routes.first(where: { $0.channel == notice.channel })
+        else { throw ChannelFailure("node \(node) has no such channel") }
+        let text = NoticeText(notice: notice, cluster: cluster, node: node, runbook: settings.runbook, now: Date())
+        let transfer: Transfer
+        switch destination {
+        case .webhook(let endpoint, let key):
+            let body = text.cloudEvent
+            transfer = Transfer(endpoint: endpoint, headers: try text.webhookHeaders(body: body, key: key), body: body)
+        case .mail(let endpoint, let envelope):
+            transfer = Transfer(endpoint: endpoint, body: text.mail(envelope), envelope: envelope)
+        case .alertmanager(let endpoint):
+            let body = text.alerts(repeatSeconds: route.repeatSeconds)
+            transfer = Transfer(endpoint: endpoint, headers: ["Content-Type: application/json"], body: body)
+        case .deadMan(let endpoint): transfer = Transfer(endpoint: endpoint)
+        case .command(let words): return try await Self.run(words, text, timeoutSeconds: timeout)
+        case .syslog(let path): return try Self.log(text.syslogLine, to: path)
+        }
+        try await transfer.run(timeoutSeconds: timeout, allowing: settings.allowedNetworks)
+    }
+
+    private static func run(_ words: [String], _ text: NoticeText, timeoutSeconds: Int) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await execute(words, text) }
+            group.addTask {
+                try await Task.sleep(for: .seconds(timeoutSeconds))
+                throw ChannelFailure("the command did not end within \(timeoutSeconds) s")
+            }
+            defer { group.cancelAll() }
+            try await group.next()
+        }
+    }
+
+    private static func execute(_ words: [String], _ text: NoticeText) async throws {
+        var options = PlatformOptions()
+        options.createSession = true
+        options.teardownSequence = [.send(signal: .kill, toProcessGroup: true, allowedDurationToNextStep: .seconds(1))]
+        let result = try await Subprocess.run(
+            .path(FilePath(words[0])),
+            arguments: Arguments(Array(words.dropFirst())),
+            environment: .inherit.updating([
+                "THALWEG_ALARM_TITLE": text.subject, "THALWEG_ALARM_TEXT": text.lines.joined(separator: "\n"),
+            ]),
+            platformOptions: options,
+            input: .inputWriter,
+            output: .discarded,
+            error: .currentStandardError
+        ) { execution in
+            // A command need not read its input.
+            _ = try? await execution.standardInputWriter.write(Array("\(text.cloudEvent)\n".utf8))
+            try? await execution.standardInputWriter.finish()
+        }
+        switch result.terminationStatus {
+        case .exited(0): return
+        case .exited(let code): throw ChannelFailure("the command ended with exit code \(code)")
+        case .signaled(let number): throw ChannelFailure("the command was ended by signal \(number)")
+        }
+    }
+
+    /// syslog(3) would neither tell of a failure nor return while the daemon hangs.
+    private static func log(_ line: String, to path: String) throws {
+        let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
+        defer { if descriptor >= 0 { close(descriptor) } }
+        var address = sockaddr_un()
+        address.sun_family = sa_family_t(AF_UNIX)
+        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
+        let sent = withUnsafePointer(to: address) { pointer in
+            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                sendto(descriptor, line, line.utf8.count, 0, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+            }
+        }
+        guard sent < 0 else { return }
+        let reason = String(cString: strerror(errno))
+        throw ChannelFailure("cannot write to \(path): \(reason)")
+    }
+}

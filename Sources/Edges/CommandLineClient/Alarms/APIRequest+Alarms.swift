@@ -1,0 +1,25 @@
+import JSON
+
+extension APIRequest {
+    static let nodes = look("/nodes", subject: "the nodes")
+    static let alarmHistory = look("/alarms/history", subject: "the history of alarms")
+
+    static func alarms(withCleared: Bool) -> APIRequest { look("/alarms?all=\(withCleared)", subject: "the alarms") }
+
+    /// Waits longer than the slowest channel may take for a test.
+    static func alarms(_ action: String, _ fields: JSONFields, subject: String) -> APIRequest {
+        APIRequest(
+            method: .post,
+            root: ownRoot,
+            path: "/alarms/\(action)",
+            body: .json(fields.value),
+            timeout: .seconds(70),
+            subject: subject
+        )
+    }
+
+    /// These are answered from memory, so a node that takes long is in trouble.
+    private static func look(_ path: String, subject: String) -> APIRequest {
+        APIRequest(method: .get, root: ownRoot, path: path, timeout: .seconds(10), subject: subject)
+    }
+}

@@ -1,0 +1,220 @@
+import ArgumentParser
+import JSON
+
+/// `alarms`: what is wrong, and what to do about it.
+struct AlarmsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "alarms",
+        abstract: "List, watch, acknowledge and silence alarms; test channels.",
+        subcommands: [List.self, History.self, Acknowledge.self, Silence.self, Unsilence.self, Test.self],
+        defaultSubcommand: List.self
+    )
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List open alarms and silences.",
+            discussion: """
+                Works without a quorum, too.
+
+                Examples:
+                  thalweg alarms
+                  thalweg alarms --watch
+
+                With --json the server's answer is printed; with --watch, one line for each alarm that changes.
+                """
+        )
+
+        @Flag(help: "Include alarms that have cleared.")
+        var all = false
+
+        @Flag(help: "Keep running, and print each change.")
+        var watch = false
+
+        @Flag(help: "Exit with 1 if an alarm is raised that is neither acknowledged nor silenced.")
+        var strict = false
+
+        @OptionGroup var common: CommonOptions
+
+        func validate() throws {
+            if watch, strict || all { throw ValidationError("Expected --watch without --all and --strict.") }
+        }
+
+        func run() async throws {
+            try await common.perform { session in
+                if watch { return try await Self.follow(session) }
+                let list = AlarmList(document: try await session.connection.send(.alarms(withCleared: all)))
+                try session.show(list.document) {
+                    list.lines(width: session.terminal.width, style: session.terminal.style)
+                }
+                if strict, list.items.contains(where: { $0.text("state") == "raised" }) {
+                    throw ClientFailure.refused("")
+                }
+            }
+        }
+
+        private static func follow(_ session: Session) async throws {
+            var last: AlarmList?
+            var isLost = false
+            while true {
+                do {
+                    let list = AlarmList(document: try await session.connection.send(.alarms(withCleared: true)))
+                    if last == nil || isLost {
+                        Console.note("Watching \(session.connection.address.base); Ctrl-C quits.")
+                    }
+                    for alarm in list.changes(since: last) {
+                        try session.show(alarm) {
+                            AlarmList.block(alarm, session.terminal.width, session.terminal.style)
+                        }
+                    }
+                    (last, isLost) = (list, false)
+                } catch let failure as ClientFailure where last != nil && failure.code != .outputClosed {
+                    if !isLost { CommonOptions.report(failure, isJSON: session.isJSON) }
+                    isLost = true
+                }
+                try await Task.sleep(for: .milliseconds(500))
+            }
+        }
+    }
+
+    struct History: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show what was raised, acknowledged, silenced and cleared, oldest first.",
+            discussion: "The cluster keeps the last 1,000 entries.\n\nExample:\n  thalweg alarms history | tail"
+        )
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await common.perform { session in
+                let answer = try await session.connection.send(.alarmHistory)
+                var table = Table([.key("TIME"), .key("EVENT"), .key("ALARM"), .text("TEXT")])
+                for line in answer.member("items")?.arrayValue ?? [] {
+                    table.append(
+                        [TerminalText.timestamp(line.text("time"))] + ["event", "subject", "text"].map(line.text)
+                    )
+                }
+                try session.show(answer) {
+                    table.rows.isEmpty ? ["No alarms so far."] : table.lines(fitting: session.terminal.width)
+                }
+            }
+        }
+    }
+
+    struct Acknowledge: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Say that somebody is on it: no more reminders unless it gets worse.",
+            discussion: "Example:\n  thalweg alarms ack node-down:node-3 --comment 'replacing the disk'",
+            aliases: ["ack"]
+        )
+
+        @Argument(help: "The alarm, as 'thalweg alarms' shows it.")
+        var id: String
+
+        @Option(help: "A note for the history.")
+        var comment = ""
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var fields = JSONFields()
+            fields["id"] = .string(id)
+            fields["comment"] = .string(comment)
+            try await post("acknowledge", fields, "alarm \(id)", common) { _ in "Acknowledged \(id)." }
+        }
+    }
+
+    struct Silence: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Keep alarms from notifying anybody, now or in a maintenance window.",
+            discussion: """
+                Examples:
+                  thalweg alarms silence node-3 --for 2h --comment 'new disk'
+                  thalweg alarms silence '*' --from 2027-01-31T22:00:00Z --for 4h
+                """
+        )
+
+        @Argument(help: "An alarm's id, kind or source. A final * matches any rest.")
+        var match: String
+
+        @Option(name: .customLong("for"), help: "For how long, like 30m or 2h.", transform: DurationArgument.argument)
+        var duration: DurationArgument
+
+        @Option(help: ArgumentHelp("When it starts. Default: now.", valueName: "time"))
+        var from: String?
+
+        @Option(help: "Why.")
+        var comment = ""
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var fields = JSONFields()
+            fields["match"] = .string(match)
+            fields["seconds"] = .int((duration.milliseconds + 999) / 1_000)
+            fields["startsAt"] = from.map { .string($0) }
+            fields["comment"] = .string(comment)
+            try await post("silence", fields, "the silence", common) { answer in
+                let times = ["startsAt", "endsAt"].map { TerminalText.timestamp(answer.text($0)) }
+                return "Silenced \(match) from \(times[0]) until \(times[1])."
+            }
+        }
+    }
+
+    struct Unsilence: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "End a silence early, or cancel a maintenance window.",
+            discussion: "Example:\n  thalweg alarms unsilence node-3"
+        )
+
+        @Argument(help: "What was silenced, as 'thalweg alarms' shows it.")
+        var match: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var fields = JSONFields()
+            fields["match"] = .string(match)
+            try await post("unsilence", fields, "the silence", common) { _ in "\(match) is no longer silenced." }
+        }
+    }
+
+    struct Test: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Send a test notification, and say whether the receiver accepted it.",
+            discussion: """
+                The node that is asked sends it. Any node may have to send one day, so try each.
+
+                Example:
+                  thalweg alarms test pager --server http://10.0.0.2:8080
+                """
+        )
+
+        @Argument(help: "The name of a channel in the node's --alarms file.")
+        var channel: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var fields = JSONFields()
+            fields["channel"] = .string(channel)
+            try await post("test", fields, "the channel \(channel)", common) { _ in
+                "\(channel) accepted the notification."
+            }
+        }
+    }
+
+    private static func post(
+        _ action: String,
+        _ fields: JSONFields,
+        _ subject: String,
+        _ common: CommonOptions,
+        sentence: (JSONValue) -> String
+    ) async throws {
+        try await common.perform { session in
+            let answer = try await session.withProgress({ "waiting for \(session.connection.address.base)" }) {
+                try await session.connection.send(.alarms(action, fields, subject: subject))
+            }
+            try session.show(answer.isNull ? fields.value : answer) { [TerminalText.sanitized(sentence(answer))] }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+import ArgumentParser
+
+/// `top`: the cluster, live.
+struct TopCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "top",
+        abstract: "Show nodes, groups, throughput and open alarms, live.",
+        discussion: """
+            A node is up; stopped (it said so); crashed (its host refuses connections); silent (nobody hears it); \
+            unreachable (only others hear it); or unknown (not heard yet). BEHIND counts log entries.
+
+            Ctrl-C quits. When the output is not a terminal, one page is printed.
+
+            Example:
+              thalweg top --server http://10.0.0.1:8080
+
+            With --json one JSON document is printed, with the members nodes, alarms and commandsPerSecond.
+            """
+    )
+
+    @Flag(help: "Print one page and exit.")
+    var once = false
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await common.perform { session in
+            let first = try await Self.read(session)
+            guard once || session.isJSON || !session.terminal.isOutputTerminal else {
+                return try await Self.follow(session, from: first)
+            }
+            // Throughput takes two looks.
+            try await Task.sleep(for: .seconds(1))
+            let page = try await Self.read(session)
+            let rates = page.rates(since: first)
+            try session.show(page.document(rates: rates)) {
+                page.lines(rates: rates, width: session.terminal.width, style: session.terminal.style)
+            }
+        }
+    }
+
+    private static func read(_ session: Session) async throws -> TopPage {
+        let alarms = AlarmList(document: try await session.connection.send(.alarms(withCleared: false)))
+        return TopPage(nodes: try await session.connection.send(.nodes), alarms: alarms, time: .now)
+    }
+
+    private static func follow(_ session: Session, from first: TopPage) async throws {
+        // Counters arrive with heartbeats, so a rate over one second would jump by a fifth.
+        var recent = [first]
+        var warning: [String] = []
+        while let page = recent.last {
+            let terminal = Terminal.current()
+            let rates = recent.count > 1 ? page.rates(since: recent[0]) : [:]
+            let lines = warning + page.lines(rates: rates, width: terminal.width, style: terminal.style)
+            // Drawn over the last page, which does not flicker and leaves the terminal nothing to restore.
+            try Console.line("\u{1B}[H" + lines.map { "\u{1B}[K\($0)\n" }.joined() + "\u{1B}[J")
+            try await Task.sleep(for: .seconds(1))
+            do {
+                recent = recent.suffix(4) + [try await read(session)]
+                warning = []
+            } catch is ClientFailure {
+                warning = [terminal.style.bad("\(session.connection.address.base) does not answer; this is old."), ""]
+            }
+        }
+    }
+}

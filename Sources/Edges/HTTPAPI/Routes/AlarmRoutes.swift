@@ -1,0 +1,160 @@
+import Alarms
+import Gateway
+import Health
+import Identifiers
+import JSON
+import NIOHTTP1
+import ProcessEngine
+
+/// Alarms, their history and silences. They are read from the node that is asked, which needs no quorum.
+enum AlarmRoutes {
+    static let routes = [
+        Route(.GET, "/thalweg/v1/alarms", list),
+        Route(.GET, "/thalweg/v1/alarms/stream", stream),
+        Route(.GET, "/thalweg/v1/alarms/history", history),
+        Route(.POST, "/thalweg/v1/alarms/acknowledge", acknowledge),
+        Route(.POST, "/thalweg/v1/alarms/silence", silence),
+        Route(.POST, "/thalweg/v1/alarms/unsilence", unsilence),
+        Route(.POST, "/thalweg/v1/alarms/test", test),
+    ]
+
+    private static let longestSilenceSeconds: Int64 = 365 * 86_400
+    private static let streamInterval = Duration.milliseconds(250)
+    /// After so many looks without news a comment keeps proxies from closing the stream.
+    private static let quietLooks = 60
+
+    /// What a list shows.
+    private struct Listing: Equatable {
+        let alarms: [AlarmView]
+        let silences: [SilenceRecord]
+        let isWithoutQuorum: Bool
+        let channels: [String]
+        let runbook: String
+
+        init(_ board: AlarmBoard, withCleared: Bool) {
+            alarms = board.book.views(at: board.now) { withCleared || $0.isOpen }
+            silences = board.book.silences.filter { $0.endsAt > board.now }
+            (isWithoutQuorum, channels, runbook) = (board.isWithoutQuorum, board.channels, board.runbook)
+        }
+
+        var document: JSONValue {
+            JSONValue(members: [
+                "items": .array(alarms.map { $0.document(runbook: runbook, time: AlarmRoutes.text) }),
+                "silences": .array(silences.map(AlarmRoutes.document)),
+                "channels": .array(channels.map { .string($0) }), "noQuorum": .bool(isWithoutQuorum),
+            ])
+        }
+    }
+
+    private static func text(_ time: GroupTime) -> String { DateTime.text(time.rawValue) }
+
+    private static func document(_ silence: SilenceRecord) -> JSONValue {
+        JSONValue(members: [
+            "match": .string(silence.pattern), "startsAt": .string(text(silence.startsAt)),
+            "endsAt": .string(text(silence.endsAt)), "comment": .string(silence.comment),
+        ])
+    }
+
+    private static func response(_ value: JSONValue) -> Response {
+        .bytes(value.serialized(), contentType: "application/json")
+    }
+
+    @Sendable
+    private static func list(_ call: Call) async throws -> Response {
+        try call.checkQuery(["all"])
+        return response(Listing(try call.health().board, withCleared: try call.flag("all", default: false)).document)
+    }
+
+    /// Server-sent events. Each has the whole list, so a client that reconnects has nothing to catch up on.
+    @Sendable
+    private static func stream(_ call: Call) async throws -> Response {
+        let health = try call.health()
+        var response = Response(status: 200, contentType: "text/event-stream", fields: [("Cache-Control", "no-store")])
+        response.feed = { write in
+            var last: Listing?
+            var quiet = 0
+            while !Task.isCancelled {
+                let listing = Listing(health.board, withCleared: false)
+                quiet = listing == last ? quiet + 1 : 0
+                last = listing
+                if quiet == 0 {
+                    write("event: alarms\ndata: \(String(decoding: listing.document.serialized(), as: UTF8.self))\n\n")
+                } else if quiet.isMultiple(of: quietLooks) {
+                    write(":\n\n")
+                }
+                try? await Task.sleep(for: streamInterval)
+            }
+        }
+        return response
+    }
+
+    @Sendable
+    private static func history(_ call: Call) async throws -> Response {
+        let items = try call.health().board.book.history.map { line in
+            JSONValue(members: [
+                "sequence": .int(line.key.rawValue), "time": .string(text(line.time)), "event": .string(line.event),
+                "subject": .string(line.subject), "text": .string(line.text),
+            ])
+        }
+        return response(JSONValue(members: ["items": .array(items)]))
+    }
+
+    @Sendable
+    private static func acknowledge(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["id", "comment"])
+        try await make(.acknowledge(alarm: body.requiredString("id"), comment: body.string("comment") ?? ""), call)
+        return .done()
+    }
+
+    @Sendable
+    private static func silence(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["match", "startsAt", "seconds", "comment"])
+        var start = try call.health().board.now
+        if let given = try body.string("startsAt") {
+            guard let time = DateTime.milliseconds(given) else {
+                throw Problem.invalid("Expected a start like 2027-01-31T22:00:00Z, but got \(Problem.quoted(given))")
+            }
+            start = GroupTime(time)
+        }
+        let seconds = try body.requiredInteger("seconds", in: 1...longestSilenceSeconds)
+        let silence = SilenceRecord(
+            pattern: try body.requiredString("match"),
+            startsAt: start,
+            endsAt: start.later(by: seconds * 1_000),
+            comment: try body.string("comment") ?? ""
+        )
+        try await make(.silence(silence), call)
+        return response(document(silence))
+    }
+
+    @Sendable
+    private static func unsilence(_ call: Call) async throws -> Response {
+        try await make(.unsilence(pattern: call.object(allowed: ["match"]).requiredString("match")), call)
+        return .done()
+    }
+
+    @Sendable
+    private static func test(_ call: Call) async throws -> Response {
+        let channel = try call.object(allowed: ["channel"]).requiredString("channel")
+        try check(Call.answer(await call.health().test(channel: channel)))
+        return .done()
+    }
+
+    private static func make(_ change: AlarmChange, _ call: Call) async throws {
+        try check(Call.answer(await call.health().change(change, timeout: call.limits.commandTimeout)))
+    }
+
+    private static func check(_ answer: Answer) throws {
+        guard case .rejected(let rejection) = answer else { return }
+        var problem = Call.rejected(rejection, ChangeAlarms.name)
+        problem.detail = rejection.reason
+        throw problem
+    }
+}
+
+extension Call {
+    func health() throws(Problem) -> any HealthGateway {
+        guard let health = backend.health else { throw .unsupported("Watching nodes") }
+        return health
+    }
+}

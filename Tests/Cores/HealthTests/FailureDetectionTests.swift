@@ -1,0 +1,181 @@
+import Alarms
+import Foundation
+import Health
+import Identifiers
+import Randomness
+import Testing
+
+@Suite struct FailureDetectionTests {
+    private let world = HealthWorld()
+
+    @Test(arguments: [1, 3]) func `a crash raises one alarm within half a second`(node: Int) {
+        world[node].condition = .crashed
+
+        #expect(world.run { !world.open.isEmpty } <= 300)
+        #expect(world.book.alarms.first?.finding.summary.contains("its process is gone") == true)
+
+        world.run(seconds: 40)
+        world.restart(node)
+        world.run(seconds: 35)
+        #expect(world.told() == ["raised node-down:node-\(node)", "cleared node-down:node-\(node)"])
+    }
+
+    @Test func `a silent host raises an alarm within two seconds, and blames nobody when it wakes`() {
+        world[3].condition = .frozen
+
+        #expect((1_000...1_700).contains(world.run { !world.open.isEmpty }))
+        #expect(world.book.alarms.first?.finding.summary.contains("its host is silent") == true)
+
+        world.run(seconds: 10)
+        world.loss = 100
+        world[3].condition = .running
+        world.step()
+        #expect(world[3].monitor.picture.nodes.map { $0.liveness } == [.up, .up, .up])
+    }
+
+    @Test func `an announced stop raises nothing for a quarter of an hour, even if the others restart`() {
+        world[3].condition = .stopped
+        for node in [1, 2] {
+            world.run(seconds: 2)
+            world.restart(node)
+        }
+
+        world.run(seconds: 890, tick: 1_000)
+        #expect(world.book.history.isEmpty)
+
+        world.run(seconds: 20)
+        #expect(world.told() == ["raised node-away:node-3"])
+    }
+
+    @Test func `a node that only the leader cannot reach is not called dead`() {
+        world.cuts = [[1, 3]]
+
+        world.run(seconds: 20)
+
+        #expect(world[1].monitor.picture.nodes[2].liveness == .unreachable)
+        #expect(world.told() == ["raised link-down:link-1-3"])
+    }
+
+    @Test func `traffic is a sign of life while heartbeats wait behind it`() {
+        world.loss = 100
+
+        for _ in 0..<200 {
+            for node in 1...3 {
+                for other in 1...3 { world[node].facts.links[world[other].id]?.receivedBytes += 1 }
+            }
+            world.step()
+        }
+
+        #expect(world.book.history.isEmpty && world.attempts.isEmpty)
+    }
+
+    @Test func `an unsteady network makes the detector more patient`() {
+        world.loss = 50
+        world.run(seconds: 60)
+
+        world[3].condition = .frozen
+
+        #expect((1_900...5_500).contains(world.run { !world.open.isEmpty }))
+    }
+
+    @Test func `ten minutes of starved processes, lost heartbeats and short disk stalls raise nothing`() {
+        world.loss = 5
+
+        while world.now < 600_000 {
+            let member = world[1 + world.random.next(below: 3)]
+            member.facts.openWrites = [1: UInt64(world.now.rawValue)]
+            for _ in 0..<3 { world.step() }
+            member.condition = .frozen
+            for _ in 0..<world.random.next(below: 8) { world.step() }
+            (member.condition, member.facts.openWrites) = (.running, [:])
+        }
+
+        #expect(world.book.history.isEmpty && world.attempts.isEmpty)
+    }
+
+    @Test func `a lost site is one notification, however its nodes go and return`() {
+        let world = HealthWorld(sites: ["a", "a", "b", "b", "c"])
+
+        world[3].condition = .frozen
+        world.step(300)
+        world[4].condition = .frozen
+        world.run(seconds: 10)
+        #expect(world.book["node-down:node-3"]?.finding.inhibitedBy == "site-lost:site-b")
+
+        for node in [3, 4] {
+            world.restart(node)
+            world.run(seconds: 20)
+        }
+        world.run(seconds: 15)
+        #expect(world.open.isEmpty)
+        #expect(world.told() == ["raised site-lost:site-b", "cleared site-lost:site-b"])
+    }
+
+    @Test func `a node whose disk hangs gives up the lead, and leaves after a minute`() {
+        world[1].facts.openWrites = [1: 7]
+
+        #expect((2_000...2_200).contains(world.run { !world[1].mayLead }))
+        world.run(seconds: 55)
+        #expect(world.told() == ["raised disk-stalled:node-1"] && !world[1].hasLeft)
+
+        world.run(seconds: 5)
+        #expect(world[1].hasLeft)
+    }
+
+    @Test func `when all disks hang nobody leaves`() {
+        for node in 1...3 { world[node].facts.openWrites = [1: 7] }
+
+        world.run(seconds: 70)
+
+        #expect((1...3).allSatisfy { world[$0].mayLead && !world[$0].hasLeft })
+    }
+
+    private static let causes: [String: @Sendable (HealthWorld) -> Void] = [
+        "disk-space:node-2": { $0[2].facts.disk = (500 << 20, 100 << 30) },
+        "memory-high:node-2": { $0[2].facts.memory = (950, 1_000) },
+        "certificate-expiry:node-2": { $0[2].facts.certificateSecondsLeft = 29 * 86_400 },
+        "state-mismatch:node-2": { $0[2].facts.stateTrouble = "its digest differs" },
+        "replica-lag:node-2": { $0[2].isApplying = false },
+        "feature-level:node-2": { $0[2].facts.supportedLevel = 0 },
+        "channels-differ:node-2": { $0[2].monitor.setPolicy(AlarmPolicy()) },
+        "backup-old:cluster": { $0[2].facts.backupAgeSeconds = 27 * 3_600 },
+        "incidents:engine": { $0[1].facts.backlog?.openIncidents = 11 },
+        "timers-overdue:engine": { $0[1].facts.backlog?.timerDelaySeconds = 61 },
+        "file-damage:node-2 file-damage:node-3 single-copy:cluster": {
+            for node in [2, 3] { $0[node].facts.fileDamage = "a page is wrong" }
+        },
+        "clock-skew:node-2": { world in
+            for (node, other, offset) in [(1, 2, 900), (1, 3, 0), (2, 1, -900), (2, 3, -900), (3, 1, 0), (3, 2, 900)] {
+                world[node].facts.links[world[other].id]?.clockOffsetMilliseconds = Int64(offset)
+            }
+        },
+    ]
+
+    @Test(arguments: causes.keys.sorted()) func `each cause raises its own alarms and no others`(alarms: String) {
+        Self.causes[alarms]?(world)
+
+        world.run(seconds: 4_000, tick: 50_000)
+
+        #expect(world.open.joined(separator: " ") == alarms)
+    }
+
+    @Test func `a majority in which nobody leads is told`() {
+        for node in 1...3 { world[node].mayLead = false }
+
+        world.run(seconds: 15)
+
+        #expect(Set(world.told()) == ["raised no-leader:group-0"])
+    }
+
+    @Test func `every kind of alarm has a complete section in the runbook`() throws {
+        let path = URL(filePath: #filePath).appending(path: "../../../../docs/runbook.md").standardized
+        let sections = try String(contentsOf: path, encoding: .utf8).components(separatedBy: "\n## ")
+
+        for kind in AlarmKind.allCases {
+            let section = try #require(sections.first { $0.hasPrefix("\(kind.rawValue)\n") }, "\(kind)")
+            for part in ["Meaning", "Likely causes", "Look at", "Do", "Don't"] {
+                #expect(section.contains("**\(part):**"), "\(kind) lacks \(part)")
+            }
+        }
+    }
+}

@@ -1,0 +1,125 @@
+# promtool test rules rules.test.yml. All is well for twenty minutes; then each rule has to fire.
+rule_files: [rules.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_alarm{kind="incidents",source="engine",severity="warning",state="silenced"}', values: 1x20}
+      - {series: 'thalweg_alarm{kind="incidents",source="engine",severity="warning",state="raised"}', values: _x21 1x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegAlarm}
+      - eval_time: 50m
+        alertname: ThalwegAlarm
+        exp_alerts:
+          - exp_labels: {kind: incidents, source: engine, severity: warning}
+            exp_annotations: {summary: "incidents:engine", runbook_url: "docs/runbook.md#incidents"}
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="a",job="thalweg"}', values: 1x20 0x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegNodeUnreachable}
+      - eval_time: 50m
+        alertname: ThalwegNodeUnreachable
+        exp_alerts:
+          - exp_labels: {instance: a, job: thalweg, severity: critical}
+            exp_annotations:
+              summary: Prometheus cannot reach a.
+              runbook_url: docs/runbook.md#node-down
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_voters{instance="a",job="thalweg"}', values: 3x50}
+      - {series: 'thalweg_voters_connected{instance="a",job="thalweg"}', values: 3x20 2x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegVoterMissing}
+      - eval_time: 50m
+        alertname: ThalwegVoterMissing
+        exp_alerts:
+          - exp_labels: {job: thalweg, severity: warning}
+            exp_annotations:
+              summary: Not all voters hear each other.
+              runbook_url: docs/runbook.md#node-down
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_voters{instance="a",job="thalweg"}', values: 3x50}
+      - {series: 'thalweg_voters_connected{instance="a",job="thalweg"}', values: 2x20 1x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegQuorumLost}
+      - eval_time: 50m
+        alertname: ThalwegQuorumLost
+        exp_alerts:
+          - exp_labels: {instance: a, job: thalweg, severity: critical}
+            exp_annotations:
+              summary: a has no quorum.
+              runbook_url: docs/runbook.md#quorum-lost
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_group_ready{instance="a",job="thalweg"}', values: 1x20 0x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegNoLeader}
+      - eval_time: 50m
+        alertname: ThalwegNoLeader
+        exp_alerts:
+          - exp_labels: {job: thalweg, severity: critical}
+            exp_annotations:
+              summary: A group executes no commands.
+              runbook_url: docs/runbook.md#no-leader
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_leader_changes_total{instance="a",job="thalweg"}', values: 1x20 2+1x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegLeaderChangesOften}
+      - eval_time: 50m
+        alertname: ThalwegLeaderChangesOften
+        exp_alerts:
+          - exp_labels: {job: thalweg, severity: warning}
+            exp_annotations:
+              summary: A group keeps changing its leader.
+              runbook_url: docs/runbook.md#no-leader
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_disk_available_bytes{instance="a",job="thalweg"}', values: 9000x20 9000-250x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegDiskFillsUp}
+      - eval_time: 50m
+        alertname: ThalwegDiskFillsUp
+        exp_alerts:
+          - exp_labels: {instance: a, job: thalweg, severity: warning}
+            exp_annotations:
+              summary: The disk of a will be full within four hours.
+              runbook_url: docs/runbook.md#disk-space
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_certificate_expiry_timestamp_seconds{instance="a",job="thalweg"}', values: 606600x50}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegCertificateExpires}
+      - eval_time: 50m
+        alertname: ThalwegCertificateExpires
+        exp_alerts:
+          - exp_labels: {instance: a, job: thalweg, severity: warning}
+            exp_annotations:
+              summary: A certificate of a expires within a week.
+              runbook_url: docs/runbook.md#certificate-expiry
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_http_requests_total{instance="a",job="thalweg",status="5xx"}', values: 0x20 1+1x30}
+      - {series: 'thalweg_http_requests_total{instance="a",job="thalweg",status="503"}', values: 0+9x50}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegServerErrors}
+      - eval_time: 50m
+        alertname: ThalwegServerErrors
+        exp_alerts:
+          - exp_labels: {job: thalweg, severity: warning}
+            exp_annotations:
+              summary: Requests fail through a fault of the server.
+              runbook_url: docs/operations.md#what-to-do-about-which-error
+  - interval: 1m
+    input_series:
+      - {series: 'thalweg_notifications_total{instance="a",job="thalweg",result="failed"}', values: 0x20 1+1x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ThalwegNotificationsFail}
+      - eval_time: 50m
+        alertname: ThalwegNotificationsFail
+        exp_alerts:
+          - exp_labels: {job: thalweg, severity: warning}
+            exp_annotations:
+              summary: A channel does not accept notifications.
+              runbook_url: docs/runbook.md#channel-failing
