@@ -92,6 +92,12 @@ let package = Package(
         .target(name: "CConsoleSite", path: "Sources/CLibraries/CConsoleSite"),
 
         // Pure cores.
+        .target(
+            name: "BackupCore",
+            dependencies: ["Checksum", "Identifiers", "RaftCore", "Records", "StateMachine"],
+            path: "Sources/Cores/BackupCore",
+            swiftSettings: optimised
+        ),
         .target(name: "BPMNModel", path: "Sources/Cores/BPMNModel", swiftSettings: optimised),
         .target(name: "Checksum", path: "Sources/Cores/Checksum", swiftSettings: optimised),
         .target(
@@ -271,10 +277,10 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
-                "Alarms", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates", "ClusterTransport",
-                "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON", "Outcomes",
-                "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore", logging,
-                nioPosix,
+                "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
+                "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules",
+                "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite",
+                "StateStore", logging, nioPosix,
             ],
             path: "Sources/Drivers/Node",
             swiftSettings: settings
@@ -348,6 +354,12 @@ let package = Package(
         // Tests.
         .testTarget(name: "ArchitectureTests", path: "Tests/Whole/ArchitectureTests", swiftSettings: settings),
         .testTarget(
+            name: "BackupCoreTests",
+            dependencies: ["BackupCore", "Identifiers", "Randomness"],
+            path: "Tests/Cores/BackupCoreTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
             name: "ProcessEngineTests",
             dependencies: [
                 "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "InstalledModules",
@@ -394,8 +406,8 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "Alarms", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL", "HTTPAPI",
-                "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
+                "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL",
+                "HTTPAPI", "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
                 "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
             ],
             path: "Tests/Whole/FuzzTests",
@@ -511,7 +523,9 @@ let package = Package(
             name: "EndToEndTests",
             // The executable is run by the tests, as a process.
             dependencies: [
-                "Drills", "JSON", "ProcessKit", "Randomness", "SQLite", "StateMachine", "StateStore", "thalweg",
+                "BackupCore",
+                "Drills", "Identifiers", "JSON", "Node", "ProcessKit", "Randomness", "SQLite", "StateMachine",
+                "StateStore", "thalweg",
             ],
             path: "Tests/Whole/EndToEndTests",
             exclude: ["Models", "Python", "Scripts"],

@@ -207,6 +207,9 @@ package struct MemberStatus: Hashable, Sendable {
     package var lag: [GroupID: UInt64]
     /// How far its clock is from this node's, in milliseconds; nil when unknown.
     package var clockOffsetMilliseconds: Int64?
+    /// What it was started with; nil if it has no site, or has never been connected to this node.
+    package var site: String?
+    package var electionPriority: Int?
 
     package init(
         node: UInt64,
@@ -246,4 +249,8 @@ package protocol ClusterAdministration: Sendable {
     func beginComparison(_ wish: ComparisonWish) async -> RequestOutcome
     /// The comparison that this node was asked for last; nil before the first.
     func comparison() async -> ComparisonView?
+    /// Has this node take a backup as soon as it can, if it has a folder for them.
+    func requestBackup() async
+    /// Nil for a node that takes no backups.
+    func backupStatus() async -> BackupStatus?
 }

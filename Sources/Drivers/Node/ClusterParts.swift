@@ -24,6 +24,7 @@ struct ClusterParts: Sendable {
     ) throws {
         let (folder, logger) = (base.folder, base.logger)
         guard let link = base.link else { preconditionFailure("a member of a cluster has a way to the others") }
+        link.sites.load(from: folder, own: base.configuration.labels)
         let snapshots = SnapshotExchange(
             folder: folder,
             clock: base.clock,
@@ -49,6 +50,8 @@ struct ClusterParts: Sendable {
             requests: PeerRequests(
                 groups: base.groups,
                 snapshots: snapshots,
+                replicas: ReplicaAccess(base: base, files: files),
+                sites: link.sites,
                 blame: base.blame,
                 monitor: monitor,
                 comparison: base.comparisonAnswers,

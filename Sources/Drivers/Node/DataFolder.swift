@@ -16,6 +16,7 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 /// identity         cluster, node and folder
 /// cluster          only in a cluster: see `ClusterSettings`
 /// peers            only in a cluster: see `PeerDirectories`
+/// sites, promote   only in a cluster: see `SiteDirectory` and `SelfPromotion`
 /// groups           only with several groups of instances: see `GroupCount`
 /// released-<group> for a replica that has moved away: see `ReleaseMark`
 /// lock             held by the running process
@@ -137,6 +138,7 @@ extension DataFolder {
     static func check(_ path: String) throws {
         try checkFormat(path)
         guard let file = try readIdentity(path) else {
+            try RestoreTarget.checkFinished(path)
             guard access("\(path)/\(ClusterSettings.fileName)", F_OK) != 0 else { throw interrupted(path) }
             try checkNew(path)
             return

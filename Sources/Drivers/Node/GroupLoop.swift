@@ -176,7 +176,8 @@ final class GroupLoop {
         case .write(let work): results.append(try write(work))
         case .checkpoint: files.beginCheckpoint()
         case .survey:
-            let needed = (history: runner.historyIndex.withLock { $0 }, held: connections.heldIndex(runner.group))
+            let held = min(connections.heldIndex(runner.group), runner.logHolds.heldIndex(now: clock.now))
+            let needed = (history: runner.historyIndex.withLock { $0 }, held: held)
             results.append(.surveyed(try files.survey(history: needed.history, held: needed.held)))
         case .commitDurably: files.state.requestDurableCommit()
         case .cutLog(let index): try files.cutLog(through: index, members: replica.configuration)

@@ -26,6 +26,8 @@ final class GroupRunner: Sendable {
     private let sights = Mutex<(own: GroupSight, elsewhere: GroupSight?)>((GroupSight(), nil))
     /// The log is needed from here on for the history; all of it is free for a group without one.
     let historyIndex = Mutex<LogIndex>(.max)
+    /// What backups still need of the log.
+    let logHolds = LogHolds()
     /// Another member's state that has arrived, for a group whose own is wrong.
     private let fetchedState = Mutex<StateFetch.Result?>(nil)
     /// Instances that ended lately, on their way to the history.

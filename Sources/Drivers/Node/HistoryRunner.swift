@@ -169,17 +169,17 @@ final class HistoryRunner: Sendable {
                 through: applied,
                 maxBytes: HistoryRunner.bytesPerRound
             )
-            let stream = try entries.map { entry in
-                HistoryEntry(
-                    index: entry.index,
-                    term: entry.term,
-                    // Only a batch has a time; a change of members is none.
-                    time: entry.kind == .normal ? try BatchEntry.time(of: entry.payload) ?? 0 : 0,
-                    payload: entry.payload
-                )
-            }
+            let stream = try entries.map { try HistoryEntry($0) }
             try archiver.append(entries: stream, now: now)
             if state.withLock({ $0.isStopping }) { return }
         }
+    }
+}
+
+extension HistoryEntry {
+    init(_ entry: LogEntry) throws {
+        // Only a batch has a time; a change of members is none.
+        let time = entry.kind == .normal ? try BatchEntry.time(of: entry.payload) ?? 0 : 0
+        self.init(index: entry.index, term: entry.term, time: time, payload: entry.payload)
     }
 }

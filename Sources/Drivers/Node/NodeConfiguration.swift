@@ -5,6 +5,9 @@ package struct NodeConfiguration: Sendable {
     package var dataFolder: String
     /// How long finished instances and the event stream are kept.
     package var historyRetention: Duration
+    /// Nil for a node that takes no backups.
+    package var backups: BackupSettings?
+    var labels = NodeLabels.standard
     /// What other parts of the cluster and clients are told; not what is listened on.
     package var host: String
     package var version: String

@@ -82,6 +82,11 @@ enum NodeMetrics {
             Metric(name: metric.name, kind: "counter", help: metric.help) { $0.statistics.counts[metric.counter] }
         }
 
+    /// One gauge. Labels come with their braces.
+    static func gauge(_ name: String, help: String, _ samples: [(labels: String, value: String)]) -> String {
+        "# HELP \(name) \(help)\n# TYPE \(name) gauge\n" + samples.map { "\(name)\($0.labels) \($0.value)\n" }.joined()
+    }
+
     static func text(
         groups: [(group: GroupID, snapshot: GroupView)],
         lags: [(group: GroupID, lag: ReplicaLag)],

@@ -39,12 +39,17 @@ extension DataFolder {
 
     /// Writes a small file so that it is there in full or not at all, whatever happens.
     static func writeDurably(_ text: String, to name: String, in folder: String) throws {
+        try writeDurably(Array(text.utf8), to: name, in: folder)
+    }
+
+    static func writeDurably(_ bytes: [UInt8], to name: String, in folder: String) throws {
         let temporary = "\(folder)/\(name).new"
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else {
             throw DataFolderError("Expected to write '\(temporary)', but got: \(lastError())")
         }
-        let bytes = Array(text.utf8)
+        // A short write sets no error of its own.
+        errno = ENOSPC
         let isWritten = write(descriptor, bytes, bytes.count) == bytes.count && fsync(descriptor) == 0
         close(descriptor)
         guard isWritten, rename(temporary, "\(folder)/\(name)") == 0, syncFolder(folder) else {

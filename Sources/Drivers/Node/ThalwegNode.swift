@@ -15,6 +15,8 @@ package final class ThalwegNode: Sendable {
     package let health: NodeHealth
     package let administration: NodeAdministration
     private let parts: NodeParts
+    /// What a member of a cluster does in the background.
+    private let tasks: [Task<Void, Never>]
     private let port = KnownPort()
     private let logger: Logger
 
@@ -25,6 +27,9 @@ package final class ThalwegNode: Sendable {
         self.parts = parts
         self.logger = logger
         health = NodeHealth(runner: parts.monitor, sensors: parts.sensors, groups: base.groups)
+        let access = ReplicaAccess(base: base, files: parts.files)
+        let backups = configuration.backups.map { BackupService($0, access: access) }
+        backups?.start()
         commands = NodeCommands(groups: base.groups)
         queries = NodeQueries(placed: PlacedQueries(base: base))
         status = NodeStatus(
@@ -35,6 +40,7 @@ package final class ThalwegNode: Sendable {
             node: base.node,
             link: base.link,
             damages: base.damages,
+            backups: backups,
             scan: parts.scan,
             timeWatch: parts.timeWatch,
             queries: queries.placed
@@ -44,6 +50,7 @@ package final class ThalwegNode: Sendable {
             groups: base.groups,
             link: base.link,
             clock: base.configuration.clockMayBeMoved ? base.clock : nil,
+            backups: backups,
             comparisons: ClusterComparison(
                 node: base.node,
                 groups: base.groups,
@@ -51,6 +58,15 @@ package final class ThalwegNode: Sendable {
                 own: base.comparisonAnswers
             )
         )
+        tasks = Self.startTasks(base, administration)
+    }
+
+    private static func startTasks(_ base: NodeBase, _ administration: NodeAdministration) -> [Task<Void, Never>] {
+        guard let link = base.link else { return [] }
+        return [
+            Task { await link.sites.run(link: link, folder: base.folder.path) },
+            Task { await SelfPromotion.run(folder: base.folder, administration: administration, logger: base.logger) },
+        ]
     }
 
     /// Opens the data folder and recovers. A node that is alone takes the lead of all groups at once; one of a cluster
@@ -131,6 +147,8 @@ package final class ThalwegNode: Sendable {
 
     /// Ends everything in order.
     package func stop() async {
+        for task in tasks { task.cancel() }
+        administration.backups?.stop()
         administration.comparisons.stop()
         await parts.stop()
     }

@@ -20,7 +20,7 @@ package enum SnapshotMaker {
     ///
     /// The state comes first, then the history: what moves from one to the other meanwhile is in both, which readers
     /// and the archiver expect, and never in none. The history must be as far as that state: whoever gets both has no
-    /// log from before. Partitions that are no longer written to are linked, not copied.
+    /// log from before. Partitions that are no longer written to are linked, not copied, if `mayLink`.
     /// - Parameter waitForHistory: called as long as the history is behind the state; waits a moment, or throws.
     /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`; the folder is to be removed then.
     package static func make(
@@ -28,6 +28,7 @@ package enum SnapshotMaker {
         from live: StateFile,
         history: HistoryFolder?,
         in folder: String,
+        mayLink: Bool = true,
         pace: Pace = { _ in },
         waitForHistory: () throws -> Void = {
             throw StateStoreError(.gap, "Expected a history that is as far as the state, but got one that is behind")
@@ -42,7 +43,8 @@ package enum SnapshotMaker {
             while try self.appliedIndex(of: history) < summary.position.appliedIndex { try waitForHistory() }
             for partition in history.partitions {
                 let name = SnapshotFile.historyName(partition.start)
-                if let file = try self.copy(partition, of: history, to: folder, name, pace) { files.append(file) }
+                let file = try self.copy(partition, of: history, to: folder, name, mayLink: mayLink, pace)
+                if let file { files.append(file) }
             }
         }
         try check.finish()
@@ -73,7 +75,7 @@ package enum SnapshotMaker {
         return (summary, try SnapshotFile(name: StateFile.name, in: Folder.parent(of: target)))
     }
 
-    private static func summary(of reader: Database) throws -> Summary {
+    static func summary(of reader: Database) throws -> Summary {
         let (position, content) = try PositionStatements.load(reader)
         return Summary(
             schemaLevel: try reader.userVersion(),
@@ -138,12 +140,13 @@ package enum SnapshotMaker {
         of history: HistoryFolder,
         to folder: String,
         _ name: String,
+        mayLink: Bool,
         _ pace: Pace
     ) throws -> SnapshotFile? {
         let source = history.path(of: partition.start)
         let path = "\(folder)/\(name)"
         let isWrittenTo = partition == history.partitions.last
-        if !isWrittenTo, try Folder.size(of: "\(source)-wal") ?? 0 == 0, Folder.link(source, as: path) {
+        if mayLink, !isWrittenTo, try Folder.size(of: "\(source)-wal") ?? 0 == 0, Folder.link(source, as: path) {
             return try SnapshotFile(name: name, in: folder)
         }
         do {

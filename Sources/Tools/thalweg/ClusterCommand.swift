@@ -15,7 +15,8 @@ struct ClusterCommand: ParsableCommand {
             nodes come with "cluster join". "cluster local" runs a whole cluster on this machine.
             """,
         subcommands: ClientCommands.clusterSubcommands + [
-            ClusterInitCommand.self, ClusterJoinCommand.self, ClusterLocalCommand.self, ClusterResetStateCommand.self,
+            ClusterInitCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self, ClusterLocalCommand.self,
+            ClusterResetStateCommand.self,
         ]
     )
 }
@@ -128,7 +129,8 @@ struct ClusterJoinCommand: AsyncParsableCommand {
         discussion: """
             Formats the data folder and asks the cluster to take the node as a learner, which receives everything and \
             has no vote. Then start it with "thalweg serve"; when it has caught up, "thalweg cluster promote" gives it \
-            its vote. With --promote this command stays and does so by itself, while you start the node elsewhere.
+            its vote. With --voter the node asks for it by itself. With --promote this command stays and does so, \
+            while you start the node elsewhere.
 
             Example, on the new machine:
               thalweg cluster join --data /var/lib/thalweg --certs /etc/thalweg/certs \\
@@ -136,27 +138,72 @@ struct ClusterJoinCommand: AsyncParsableCommand {
             """
     )
 
+    @OptionGroup var options: JoinOptions
+
+    @Flag(help: "Wait until the node runs and has caught up, then give it its vote.")
+    var promote = false
+
+    @Flag(help: "Let the node ask for its vote by itself, once it has caught up.")
+    var voter = false
+
+    func validate() throws {
+        if promote, voter { throw ValidationError("Expected either --promote or --voter, but got both.") }
+    }
+
+    func run() async throws { try await options.join(waitsToPromote: promote, asVoter: voter) }
+}
+
+/// `cluster replace`: removes lost members and joins in their place.
+struct ClusterReplaceCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "replace",
+        abstract: "Put this machine in the place of a node that is lost for good.",
+        discussion: """
+            Removes the lost nodes, formats the data folder and joins. Once it is started and has caught up, the \
+            node gets its vote by itself. It needs a certificate with a new node id. For a lost site, name all its \
+            nodes, on each of the new machines. Repeat the command if it was interrupted.
+
+            Example, on the new machine:
+              thalweg cluster replace 3 --data /var/lib/thalweg --certs /etc/thalweg/certs \\
+                --address 10.0.0.3:9301 --server http://10.0.0.1:8080
+            """
+    )
+
+    @Argument(help: ArgumentHelp("The ids of the lost nodes.", valueName: "node"))
+    var lost: [Int]
+
+    @OptionGroup var options: JoinOptions
+
+    @Flag(help: "Stay without a vote, as in a standby site.")
+    var learner = false
+
+    func run() async throws { try await options.join(asVoter: !learner, replacing: lost) }
+}
+
+/// What `join` and `replace` have in common.
+struct JoinOptions: ParsableArguments {
     @OptionGroup var format: FormatOptions
 
     @Option(help: ArgumentHelp("Where the other nodes reach this one.", valueName: "host:port"))
     var address: String
 
-    @Flag(help: "Wait until the node runs and has caught up, then give it its vote.")
-    var promote = false
-
     @OptionGroup var common: CommonOptions
 
-    func run() async throws {
+    func join(waitsToPromote: Bool = false, asVoter: Bool, replacing lost: [Int] = []) async throws {
         let identity = try format.identity()
         let own = try FormatOptions.address(address, "--address")
         let listen = try format.listenAddress()
         try usage { try ClusterSettings.checkUnused(format.data) }
-        let wish = ClusterJoin(
+        var wish = ClusterJoin(
             node: identity.nodeID,
             clusterID: identity.clusterID.description,
             address: own.description,
-            promotionTimeout: promote ? .seconds(3_600) : nil
+            promotionTimeout: waitsToPromote ? .seconds(3_600) : nil
         )
+        guard !lost.contains(Int(clamping: identity.nodeID)) else {
+            throw ValidationError("Expected a certificate with a new node id, but got that of node \(identity.nodeID).")
+        }
+        (wish.promotesItself, wish.replaces) = (asVoter, lost)
         try await common.join(wish, dataFolder: format.data) { members, groups in
             let settings = try ClusterSettings(
                 joiner: identity.nodeID,
@@ -170,6 +217,7 @@ struct ClusterJoinCommand: AsyncParsableCommand {
                 groups: groups
             )
             try ClusterSettings.initialize(folder: format.data, settings: settings)
+            if asVoter { try SelfPromotion.request(folder: format.data) }
         }
     }
 }

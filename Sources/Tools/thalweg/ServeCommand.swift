@@ -133,6 +133,14 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: .hidden)
     var openBatches: Int?
 
+    @Option(help: ArgumentHelp("Where this node of a cluster stands, like 'north'.", valueName: "name"))
+    var site: String?
+
+    @Option(help: ArgumentHelp("0 to 100; leaders hand over to voters with more. Default: 50.", valueName: "number"))
+    var electionPriority: Int?
+
+    @OptionGroup(title: "Backups") var backups: BackupOptions
+
     mutating func run() async throws {
         let retention = try retentionDuration()
         let ahead = try clockAheadDuration()
@@ -163,7 +171,10 @@ struct ServeCommand: AsyncParsableCommand {
             )
         }
         if stopAtEndOfInput { ServeCommand.watchInput() }
-        try await serve(nodeConfiguration(retention, ahead, budget, logger), logger: logger)
+        var configuration = nodeConfiguration(retention, ahead, budget, logger)
+        configuration.backups = try backups.settings(data: data)
+        try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
+        try await serve(configuration, logger: logger)
     }
 
     private static let scanBounds = 1...86_400
@@ -299,7 +310,7 @@ struct ServeCommand: AsyncParsableCommand {
         throw ValidationError("Expected a duration like 90s or 2h for --clock-ahead, but got '\(clockAhead)'.")
     }
 
-    private static func duration(_ text: String) -> Duration? {
+    static func duration(_ text: String) -> Duration? {
         let units: [(suffix: String, seconds: Int64)] = [("s", 1), ("m", 60), ("h", 3_600), ("d", 86_400)]
         for (suffix, seconds) in units where text.hasSuffix(suffix) {
             if let number = Int64(text.dropLast()), (1...100_000_000).contains(number) {

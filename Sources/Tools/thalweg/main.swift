@@ -12,7 +12,7 @@ struct Thalweg: AsyncParsableCommand {
         discussion: ClientCommands.discussion,
         version: ThalwegVersion.current,
         subcommands: [ServeCommand.self, ClusterCommand.self, LogCommand.self] + ClientCommands.subcommands
-            + DrillCommands.subcommands
+            + [BackupCommand.self, RestoreCommand.self, RecoverCommand.self] + DrillCommands.subcommands
     )
 }
 

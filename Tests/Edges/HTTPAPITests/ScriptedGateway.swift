@@ -149,6 +149,10 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
 
     func comparison() async -> ComparisonView? { self.state.withLock { $0.script.comparison } }
 
+    func requestBackup() async {}
+
+    func backupStatus() async -> BackupStatus? { nil }
+
     func moveClock(to time: Int64) async -> RequestOutcome { self.wished(.moveClock(time)) }
 
     func transferLeadership(to node: UInt64?, timeout: Duration) async -> RequestOutcome {

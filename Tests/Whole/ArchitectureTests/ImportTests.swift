@@ -65,6 +65,8 @@ enum Project {
     ]
 
     private static let rules: [String: Rule] = [
+        // The formats of a backup, its schedule, and where a restore cuts the groups' logs.
+        "BackupCore": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "Records", "StateMachine"], isPure: true),
         "BPMNModel": Rule(ours: [], isPure: true),
         "Checksum": Rule(ours: [], isPure: true),
         // A function of its input, by a library in C.
@@ -143,9 +145,10 @@ enum Project {
         ),
         "Node": Rule(
             ours: [
-                "Alarms", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates", "ClusterTransport",
-                "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON", "Outcomes",
-                "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore",
+                "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
+                "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules",
+                "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite",
+                "StateStore",
             ],
             others: ["Logging", "NIOPosix"]
         ),

@@ -56,7 +56,7 @@ import Testing
     }
 
     @Test func `a node serves a group that it has given up, and gets it back though nodes are killed`() async throws {
-        try await TestCluster.with(groups: 2, nodes: 4) { cluster in
+        try await TestCluster.with(groups: 2, founders: 4) { cluster in
             try await restart([1, 2, 3, 4], cluster)
             let voters = try await operate("plan --wait 30s", cluster, node: 1)[0]
             let outsider = try #require((1...4).first { !voters.contains($0) })

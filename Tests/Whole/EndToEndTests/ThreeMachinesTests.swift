@@ -2,7 +2,7 @@ import Foundation
 import ProcessKit
 import Testing
 
-/// The tutorial "three machines in ten minutes" of docs/operations.md, as it stands there, with three network
+/// The tutorial of docs/operations.md and the procedures of docs/recovery.md, as they stand there, with three network
 /// namespaces as machines.
 @Suite
 struct ThreeMachinesTests {
@@ -15,9 +15,10 @@ struct ThreeMachinesTests {
 
     @Test(
         .enabled(if: Self.hasNamespaces, "network, mount and process namespaces need root"),
-        .timeLimit(.minutes(5))
+        .timeLimit(.minutes(5)),
+        arguments: [("operations.md", "node 4 is a voter"), ("recovery.md", "node 3 is removed")]
     )
-    func `the tutorial with three machines works literally`() async throws {
+    func `the tutorial with three machines works literally`(document: String, expected: String) async throws {
         let folder = try Locations.temporaryFolder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let programs = Locations.binary.split(separator: "/").dropLast().reduce(into: "") { $0 += "/\($1)" }
@@ -25,7 +26,7 @@ struct ThreeMachinesTests {
         let result = try await run(
             Self.namespaces + [
                 "\(Locations.package)/Tests/Whole/EndToEndTests/Scripts/three-machines",
-                "\(Locations.package)/docs/operations.md", programs, Locations.package, folder,
+                "\(Locations.package)/docs/\(document)", programs, Locations.package, folder,
             ],
             seconds: 240
         )
@@ -33,6 +34,6 @@ struct ThreeMachinesTests {
         #expect(result.ending == .exited(0), "\(result)")
         // Both instances of before and after the loss of the leader are there in the end, on a machine that never saw
         // them begin.
-        #expect(result.output.contains("node 4 is a voter"), "\(result)")
+        #expect(result.output.contains(expected), "\(result)")
     }
 }

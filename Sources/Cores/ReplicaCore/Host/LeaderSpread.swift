@@ -12,7 +12,7 @@ package struct LeaderSpread: Sendable {
         package var commitIndex: LogIndex
         /// How far the others are.
         package var matches: [NodeID: LogIndex]
-        /// Who should lead it by the placement table; nil lets the voters take turns.
+        /// Who should lead it; nil lets the voters take turns.
         package var preferred: NodeID?
 
         package init(

@@ -15,6 +15,7 @@ final class ClusterLink: Sendable {
     private let addresses: Mutex<(groups: [GroupID: Membership], seeds: [NodeID: PeerAddress])>
     /// Who refuses this node because another has its identity.
     let conflict = IdentityConflict()
+    let sites = SiteDirectory()
     /// Which data folders the others have.
     private let directories: PeerDirectories
     let node: NodeID
@@ -55,6 +56,7 @@ final class ClusterLink: Sendable {
     func status() async -> [TransportPeerStatus] { await transport.withLock { $0 }?.status() ?? [] }
 
     func note(_ peer: NodeID, isConnected: Bool) {
+        sites.connectionChanged(with: peer)
         connected.withLock { if isConnected { $0.insert(peer) } else { $0.remove(peer) } }
     }
 

@@ -1,3 +1,4 @@
+import BackupCore
 import ClusterTransport
 import Comparison
 import Health
@@ -15,6 +16,10 @@ enum ForwardedRequest: Hashable, Sendable {
     case errand(group: GroupID, ForwardedErrand)
     /// The leader of the sending group hands something over; not answered with a result.
     case schedule(group: GroupID, InternalCommand)
+    /// The sender takes a backup; answered with a `ReplicaExcerpt`.
+    case excerptWanted(group: GroupID, ExcerptRequest)
+    /// The sender's site and election priority; not answered with a result.
+    case labels(NodeLabels)
     /// The snapshot that the leader offered could not be fetched.
     case snapshotFailed(group: GroupID)
     /// How the sender is and what it sees; answered with nothing.
@@ -54,6 +59,14 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(UInt8(1))
             writer.write(group)
             command.write(to: &writer)
+        case .excerptWanted(let group, let request):
+            writer.write(UInt8(50))
+            writer.write(group)
+            writer.write(request.encoded())
+        case .labels(let labels):
+            writer.write(UInt8(51))
+            writer.write(GroupID.cluster)
+            writer.write(labels.text)
         case .snapshotFailed(let group):
             writer.write(UInt8(4))
             writer.write(group)
@@ -186,9 +199,20 @@ enum ForwardedRequest: Hashable, Sendable {
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
-        default: throw DecodingFailure("Expected a request of a kind that this version knows, but got \(kind)")
+        case 50: self = .excerptWanted(group: group, try ExcerptRequest(decoding: reader.byteArray()))
+        case 51: self = .labels(try NodeLabels(from: &reader))
+        default: throw DecodingFailure("Expected a known kind of request, but got \(kind)")
         }
         guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the request, but got more bytes") }
+    }
+}
+
+extension NodeLabels {
+    fileprivate init(from reader: inout ByteReader) throws {
+        guard let labels = NodeLabels(text: try reader.string()) else {
+            throw DecodingFailure("Expected an election priority and a site, but got other text")
+        }
+        self = labels
     }
 }
 

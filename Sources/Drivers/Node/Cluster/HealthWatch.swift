@@ -36,17 +36,18 @@ final class HealthWatch: Sendable {
             let links: [TransportPeerStatus] = await link.status()
             let offsets = links.compactMap(\.clockOffsetMicroseconds).map { $0 / 1_000 }
             if let verdict = right.compareClocks(offsets), verdict.isNews { note(verdict) }
-            if groups.instances.count > 1 { await spreadLeaders() }
+            await spreadLeaders()
             // At first often: the node may not lead before.
             try? await Task.sleep(for: .milliseconds(right.isClockKnown ? 500 : 20))
         }
     }
 
     private func spreadLeaders() async {
+        let survey = groups.survey
         // Who should lead changes with every move.
-        guard let survey = groups.survey, survey.isCurrent, survey.movesUnderWay.isEmpty else { return }
-        let leaders = survey.table.leaders
-        let led = groups.instances.compactMap { runner -> LeaderSpread.Led? in
+        guard survey.map({ $0.isCurrent && $0.movesUnderWay.isEmpty }) ?? !groups.placement.isInUse else { return }
+        let leaders = survey?.table.leaders ?? [:]
+        let led = groups.all.compactMap { runner -> LeaderSpread.Led? in
             let view = runner.view.withLock { $0 }
             guard view.isLeader, view.isReady else { return nil }
             var led = LeaderSpread.Led(
@@ -55,8 +56,14 @@ final class HealthWatch: Sendable {
                 commitIndex: view.commitIndex,
                 matches: Dictionary(view.peers.map { ($0.id, $0.match) }) { $1 }
             )
-            led.preferred = leaders[runner.group]
-            return led
+            let byPriority = NodeLabels.preferredLeader(
+                of: led.group,
+                voters: led.members.voters,
+                labels: link.sites.labels,
+                reach: link.reach
+            )
+            led.preferred = byPriority ?? leaders[runner.group]
+            return led.preferred == nil ? nil : led
         }
         let step = spread.withLock { [link, clock] in $0.next(led, reach: link.reach, now: clock.now) }
         guard let step, let runner = groups[step.group] else { return }

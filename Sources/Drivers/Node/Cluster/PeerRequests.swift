@@ -12,6 +12,8 @@ import Synchronization
 struct PeerRequests: Sendable {
     let groups: NodeGroups
     let snapshots: SnapshotExchange
+    let replicas: ReplicaAccess
+    let sites: SiteDirectory
     let blame: CrashBlame
     let monitor: HealthRunner
     let comparison: ComparisonAnswers
@@ -45,6 +47,10 @@ struct PeerRequests: Sendable {
             runner.requests.receive(errand, from: incoming)
         case .schedule(let group, let command):
             groups.post(group, .scheduled(command))
+            incoming.reply(ForwardedAnswer.encode(.done))
+        case .excerptWanted(let group, let request): Task { await replicas.answer(request, group, to: incoming) }
+        case .labels(let labels):
+            sites.note(labels, of: incoming.peer)
             incoming.reply(ForwardedAnswer.encode(.done))
         case .snapshotFailed(let group):
             groups.post(group, .snapshotReported(incoming.peer, succeeded: false))

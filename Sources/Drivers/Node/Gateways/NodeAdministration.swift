@@ -15,6 +15,8 @@ package struct NodeAdministration: ClusterAdministration {
     let link: ClusterLink?
     /// Nil where clients may not move it.
     let clock: NodeClock?
+    /// Nil for a node that takes none.
+    let backups: BackupService?
     let comparisons: ClusterComparison
 
     package func members() async -> [MemberStatus] {
@@ -43,6 +45,8 @@ package struct NodeAdministration: ClusterAdministration {
                 }
             }
             if groups.placement.isInUse { place(node, &status) }
+            let labels = link?.sites.labels[node]
+            (status.site, status.electionPriority) = (labels?.site, labels?.priority)
             let offset = links.first { $0.node == node }?.clockOffsetMicroseconds
             status.clockOffsetMilliseconds = offset.map { $0 / 1_000 }
             return status
@@ -72,6 +76,10 @@ package struct NodeAdministration: ClusterAdministration {
         for runner in groups.all { runner.mailbox.wake() }
         return .done
     }
+
+    package func requestBackup() async { backups?.request() }
+
+    package func backupStatus() async -> BackupStatus? { backups?.status }
 
     package func comparison() async -> ComparisonView? { comparisons.view }
 

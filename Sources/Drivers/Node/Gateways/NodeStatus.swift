@@ -24,6 +24,7 @@ package struct NodeStatus: StatusGateway {
     /// Nil for a node that is alone.
     let link: ClusterLink?
     let damages: DamageWatch
+    let backups: BackupService?
     let scan: FileScan
     let timeWatch: TimeWatch
     let queries: PlacedQueries
@@ -167,11 +168,13 @@ package struct NodeStatus: StatusGateway {
         return items
     }
 
+    private var recoveryMetrics: String { (backups?.metricsText ?? "") + (link?.sites.metricsText(groups.views) ?? "") }
+
     package func metricsText() async -> String {
         NodeMetrics.text(
             groups: groups.views.map { ($0.group, $0.view) },
             lags: groups.served.map { ($0.group, $0.lag) },
             space: folder.space()
-        ) + damages.metricsText + scan.metricsText
+        ) + damages.metricsText + scan.metricsText + recoveryMetrics
     }
 }

@@ -9,6 +9,10 @@ package struct ClusterJoin: Sendable {
     package var address: String
     /// How long to wait until it runs and has caught up, to give it its vote then; nil leaves that to the operator.
     package var promotionTimeout: Duration?
+    /// Whether the node asks for its vote by itself.
+    package var promotesItself = false
+    /// Lost members to remove first.
+    package var replaces: [Int] = []
 
     package init(node: UInt64, clusterID: String, address: String, promotionTimeout: Duration?) {
         self.node = node
@@ -35,7 +39,8 @@ extension CommonOptions {
                 throw ClientFailure.usage("Expected a node id from 1 to \(Int32.max), but got \(wish.node)")
             }
             let view = try await session.clusterView()
-            let members = try Self.checked(wish, view, at: session.connection.address.base)
+            var members = try Self.checked(wish, view, at: session.connection.address.base)
+            try await Self.removeReplaced(by: wish, from: &members, session)
             let known = members.first { $0.node == node.number }
             if known == nil {
                 _ = try await session.withProgress({ "asking the cluster to add node \(node)" }) {
@@ -48,6 +53,10 @@ extension CommonOptions {
                 throw ClientFailure.usage("\(error)")
             }
             let start = "thalweg serve --data \(dataFolder)"
+            if wish.promotesItself {
+                let text = "node \(node) has joined, and gets its vote once it has caught up. Start it with: \(start)"
+                return try session.confirm(node, "added", text)
+            }
             guard let timeout = wish.promotionTimeout else {
                 try session.confirm(
                     node,
@@ -60,6 +69,29 @@ extension CommonOptions {
             Console.note("node \(node) is a learner now; start it with: \(start)")
             try await session.promote(node, within: timeout)
         }
+    }
+
+    /// Removes the lost members before the new one joins: a dead voter among more voters only raises the quorum.
+    private static func removeReplaced(
+        by wish: ClusterJoin,
+        from members: inout [ClusterView.Member],
+        _ session: Session
+    ) async throws {
+        let lost = members.filter { wish.replaces.contains($0.node) }
+        if let member = lost.first(where: \.isConnected) {
+            throw ClientFailure.refused(
+                "Expected node \(member.node) to be lost, but it is connected; check the id, or stop it first"
+            )
+        }
+        if wish.promotesItself, let member = lost.first(where: { !$0.hasVote }) {
+            throw ClientFailure.refused("Expected a voter, but node \(member.node) is a learner; add --learner")
+        }
+        for node in wish.replaces.compactMap({ NodeArgument(String($0)) }) {
+            let isMember = lost.contains { $0.node == node.number }
+            if isMember { try await session.connection.send(.removeMember(node)) }
+            if !session.isJSON { Console.note("node \(node) is \(isMember ? "removed" : "not a member")") }
+        }
+        members.removeAll { wish.replaces.contains($0.node) }
     }
 
     /// How many groups keep instances: all but the cluster's own.

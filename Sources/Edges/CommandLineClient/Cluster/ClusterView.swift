@@ -7,6 +7,8 @@ struct ClusterView: Equatable, Sendable {
         let address: String
         /// `voter`, `learner`, `joining` or `leaving`.
         let role: String
+        /// Empty if it has none.
+        let site: String
         let isConnected: Bool
         let leads: [Int]
         /// Entries by group; of the node that was asked, and of all where it leads; else empty.
@@ -30,6 +32,7 @@ struct ClusterView: Equatable, Sendable {
             // What a server answers is somebody's input, and goes to a terminal.
             address = TerminalText.sanitized(value.text("address"))
             role = TerminalText.sanitized(value.text("role"))
+            site = TerminalText.sanitized(value.text("site"))
             isConnected = value.member("isConnected")?.boolValue ?? false
             leads = (value.member("leads")?.arrayValue ?? []).compactMap(\.integerValue)
             lag = (value.member("lag")?.arrayValue ?? []).compactMap { item in
@@ -45,7 +48,7 @@ struct ClusterView: Equatable, Sendable {
 
         static func == (left: Member, right: Member) -> Bool {
             left.node == right.node && left.address == right.address && left.role == right.role
-                && left.isConnected == right.isConnected && left.leads == right.leads
+                && left.isConnected == right.isConnected && left.leads == right.leads && left.site == right.site
                 && left.lag.elementsEqual(right.lag, by: { $0 == $1 })
                 && left.clockOffsetMilliseconds == right.clockOffsetMilliseconds
                 && left.roles.elementsEqual(right.roles, by: { $0 == $1 })
@@ -190,6 +193,7 @@ struct ClusterView: Equatable, Sendable {
         let version = TerminalText.sanitized(status.text("version"))
         var lines = ["\(word)  cluster \(cluster), seen by node \(status.digits("nodeId")) (\(version))"]
         if let level = levelLine { lines.append(level) }
+        lines += siteLines
         lines += findings.map { "  - " + $0.text }
         lines.append("")
         lines += memberLines(width: width, style: style)

@@ -81,6 +81,8 @@ enum AdministrationRoutes {
             writer.member("nodeId", member.node)
             writer.member("address", member.address)
             writer.member("role", member.role)
+            if let site = member.site { writer.member("site", site) }
+            if let priority = member.electionPriority { writer.member("electionPriority", priority) }
             writer.key("groups")
             writer.beginArray()
             for (group, role) in member.roles.sorted(by: { $0.key < $1.key }) {

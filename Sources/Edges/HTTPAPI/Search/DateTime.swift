@@ -1,6 +1,6 @@
 /// Date-times of ISO 8601 as RFC 3339 profiles them, to and from milliseconds since 1970, in the proleptic Gregorian
 /// calendar, years 0000 to 9999.
-enum DateTime {
+package enum DateTime {
     private static let millisecondsOfDay: Int64 = 86_400_000
     /// 0000-01-01T00:00:00.000Z and 9999-12-31T23:59:59.999Z.
     private static let bounds: ClosedRange<Int64> = -62_167_219_200_000...253_402_300_799_999
@@ -38,7 +38,7 @@ enum DateTime {
     }
 
     /// Nil unless the text is a date-time with an offset. Digits behind the millisecond are dropped.
-    static func milliseconds(_ text: String) -> Int64? {
+    package static func milliseconds(_ text: String) -> Int64? {
         var reader = Reader(Array(text.utf8))
         guard let year = reader.number(4), reader.take("-"), let month = reader.number(2), reader.take("-"),
             let day = reader.number(2), reader.take("T") || reader.take("t") || reader.take(" "),

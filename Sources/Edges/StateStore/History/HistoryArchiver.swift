@@ -68,6 +68,9 @@ package final class HistoryArchiver {
     /// far it is.
     package var damage: HistoryDamage? { self.folder.partitions.last.flatMap { self.folder.damage(of: $0.start) } }
 
+    /// The last entry whose events or ended instances the history had when it was opened, or whose events it has now.
+    package var furthestIndex: LogIndex { max(self.appliedIndex, LogIndex(UInt64(clamping: self.requiredStateIndex))) }
+
     /// Whether there is no history yet.
     package var isNew: Bool { self.folder.partitions.isEmpty }
 

@@ -13,29 +13,33 @@ final class TestCluster: Sendable {
     /// Of instances.
     private let groups: Int
 
-    private init(_ places: [Int: String], groups: Int, nodes: Int) throws {
+    private init(_ places: [Int: String], groups: Int, founders: Int, spares: Int) throws {
         self.groups = groups
         folder = try Locations.temporaryFolder()
-        members = try FreePorts.find(nodes).enumerated().map { "\($0 + 1)=127.0.0.1:\($1)" }.joined(separator: ",")
-        servers = try (1...nodes).map { [folder] in try TestServer(data: places[$0] ?? "\(folder)/data\($0)") }
+        members = try FreePorts.find(founders).enumerated().map { "\($0 + 1)=127.0.0.1:\($1)" }.joined(separator: ",")
+        servers = try (1...founders + spares).map { [folder] in
+            try TestServer(data: places[$0] ?? "\(folder)/data\($0)")
+        }
     }
 
-    /// Runs `body` with formatted nodes that are not started yet. When it fails, the logs' ends are printed.
+    /// Runs `body` with formatted founders that are not started yet. When it fails, the logs' ends are printed.
     ///
     /// - Parameters:
     ///   - places: data folders of nodes that have to be at a certain place.
     ///   - groups: how many keep instances.
+    ///   - spares: further servers, without certificate or data folder.
     static func with(
         data places: [Int: String] = [:],
         groups: Int = 1,
-        nodes: Int = 3,
+        founders: Int = 3,
+        spares: Int = 0,
         _ body: (TestCluster) async throws -> Void
     ) async throws {
-        let cluster = try TestCluster(places, groups: groups, nodes: nodes)
+        let cluster = try TestCluster(places, groups: groups, founders: founders, spares: spares)
         var failure: (any Error)?
         do {
             try await cluster.command(["certs", "create-ca", "--out", "\(cluster.folder)/ca"])
-            for node in 1...nodes {
+            for node in 1...founders {
                 try await cluster.issue(node)
                 try await cluster.format(node)
             }

@@ -1,0 +1,57 @@
+package import Identifiers
+import Records
+
+/// Describes a backup: a snapshot of every group, and the log that brings all of them to one moment (decision 75).
+package struct BackupManifest: Hashable, Sendable {
+    /// Larger files are not read.
+    package static let byteLimit = 64 << 20
+
+    /// Random. Every log chunk repeats it, so that files of two backups cannot be mixed.
+    package var id: UInt64 = 0
+    package var clusterID = ""
+    /// The data folder of the node that took the backup. No other node extends or deletes it.
+    package var directoryID: UInt64 = 0
+    /// The version of Thalweg that took it.
+    package var version = ""
+    /// Everything acknowledged before this time is in the backup.
+    package var time: WallTime = 0
+    /// The backup needs the log chunks up to this number. Later ones extend it.
+    package var chunkCount: Int64 = 0
+    /// The size of the snapshots.
+    package var byteCount: Int64 = 0
+    /// The encoded manifest of each group's snapshot.
+    package var snapshots: [[UInt8]] = []
+
+    package init() {}
+
+    /// The content of the file.
+    package func encoded() -> [UInt8] {
+        BackupEnvelope.encode { writer in
+            writer.write(id)
+            writer.write(clusterID)
+            writer.write(directoryID)
+            writer.write(version)
+            writer.write(time.rawValue)
+            writer.write(chunkCount)
+            writer.write(byteCount)
+            writer.write(UInt64(snapshots.count))
+            for snapshot in snapshots { writer.write(snapshot) }
+        }
+    }
+
+    /// - Throws: `DecodingFailure`.
+    package init(decoding bytes: [UInt8]) throws {
+        self = try BackupEnvelope.decode(bytes) { reader in
+            var manifest = BackupManifest()
+            manifest.id = try reader.unsigned()
+            manifest.clusterID = try reader.string()
+            manifest.directoryID = try reader.unsigned()
+            manifest.version = try reader.string()
+            manifest.time = WallTime(try reader.bounded())
+            manifest.chunkCount = try reader.bounded()
+            manifest.byteCount = try reader.bounded()
+            manifest.snapshots = try reader.list { try $0.byteArray() }
+            return manifest
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package import Identifiers
+
+/// Decides when a backup is due and which ones have expired. Durations are in milliseconds.
+package struct BackupSchedule: Sendable {
+    private let interval: Int64?
+    private let retention: Int64
+    private var failures = 0
+    private var retry = WallTime.min
+    private var isArchiveBroken = false
+
+    /// - Parameter interval: nil for backups on request only.
+    package init(interval: Int64?, retention: Int64) {
+        self.interval = interval
+        self.retention = retention
+    }
+
+    /// - Parameter backups: their times. One from the future, taken by a wrong clock, postpones nothing.
+    package func isDue(backups: [WallTime], now: WallTime) -> Bool {
+        guard now >= retry else { return false }
+        if isArchiveBroken { return true }
+        guard let interval else { return false }
+        return !backups.contains { abs(now - $0) < interval }
+    }
+
+    /// The archived log cannot be continued, so only a new backup protects new work.
+    package mutating func archiveBroke() { isArchiveBroken = true }
+
+    /// A backup has ended. After a failure the next waits a second, then twice as long each time, up to an hour.
+    package mutating func finished(isSuccess: Bool, now: WallTime) {
+        retry = isSuccess ? .min : now + min(1_000 << Int64(min(failures, 12)), 3_600_000)
+        failures = isSuccess ? 0 : failures + 1
+        if isSuccess { isArchiveBroken = false }
+    }
+
+    /// How many of the oldest backups may go. The newest one from before the retention period stays, because the
+    /// start of the period is restored from it; so the last backup never expires.
+    package func expiredCount(backups: [WallTime], now: WallTime) -> Int {
+        max(0, backups.count { now - $0 >= retention } - 1)
+    }
+}

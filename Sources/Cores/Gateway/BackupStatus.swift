@@ -1,0 +1,42 @@
+package import Identifiers
+
+/// The backups of one node.
+package struct BackupStatus: Hashable, Sendable {
+    /// A complete backup.
+    package struct Backup: Hashable, Sendable {
+        /// Its folder within `directory`.
+        package var name: String
+        /// Everything acknowledged before this time is in it.
+        package var time: WallTime
+        package var byteCount: Int64
+
+        package init(name: String, time: WallTime, byteCount: Int64) {
+            self.name = name
+            self.time = time
+            self.byteCount = byteCount
+        }
+    }
+
+    package var directory: String
+    /// The time between scheduled backups; nil without a schedule.
+    package var interval: Duration?
+    /// Oldest first.
+    package var backups: [Backup] = []
+    /// Everything acknowledged before this time is in the newest backup or its archived log.
+    package var archivedUntil: WallTime?
+    /// Attempts are numbered from 1 since the node started: the last one requested, started and finished.
+    package var requested = 0
+    package var started = 0
+    package var finished = 0
+    /// The progress of the current attempt.
+    package var copiedBytes = 0
+    /// Why the last attempt failed; nil if it succeeded.
+    package var failure: String?
+    /// Why the log is not being archived; nil if it is.
+    package var archiveFailure: String?
+
+    package init(directory: String, interval: Duration?) {
+        self.directory = directory
+        self.interval = interval
+    }
+}

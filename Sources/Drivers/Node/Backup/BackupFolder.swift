@@ -1,0 +1,115 @@
+import BackupCore
+import ClusterCertificates
+import Foundation
+import Identifiers
+
+/// A complete backup on disk. All calls block.
+///
+/// ```
+/// manifest            written last
+/// <group>/            the group's snapshot: state.db and history-*.db
+/// log/00000001 ...    the archived log
+/// ```
+struct BackupFolder: Sendable {
+    static let manifestName = "manifest"
+
+    let path: String
+    let manifest: BackupManifest
+
+    var name: String { String(path.split(separator: "/").last ?? "") }
+
+    init(path: String) throws {
+        self.path = path
+        let file = "\(path)/\(Self.manifestName)"
+        manifest = try Self.read(file, limit: BackupManifest.byteLimit) { try BackupManifest(decoding: $0) }
+    }
+
+    /// The name of a new backup; names sort by time.
+    static func name(at time: WallTime, node: NodeID) -> String {
+        time.text.filter { $0 != ":" && $0 != "-" } + "-node\(node)"
+    }
+
+    static func chunkName(_ number: Int64) -> String {
+        String(repeating: "0", count: max(0, 8 - String(number).count)) + String(number)
+    }
+
+    func lastChunkNumber() throws -> Int64 {
+        max(1, manifest.chunkCount, try Self.names(in: "\(path)/log").compactMap { Int64($0) }.max() ?? 0)
+    }
+
+    func chunk(_ number: Int64) throws -> LogChunk {
+        try Self.read("\(path)/log/\(Self.chunkName(number))", limit: LogChunk.byteLimit) { bytes in
+            let chunk = try LogChunk(decoding: bytes)
+            guard chunk.backup == manifest.id, chunk.number == number else {
+                throw NodeFailure("Expected part \(number) of this backup's log, but got another file")
+            }
+            return chunk
+        }
+    }
+
+    private static func read<Value>(_ path: String, limit: Int, _ decode: ([UInt8]) throws -> Value) throws -> Value {
+        var facts = stat()
+        guard stat(path, &facts) == 0, let bytes = try DataFolder.readFile(path, limit: min(limit, facts.st_size))
+        else { throw NodeFailure("Expected to read '\(path)', but got: \(DataFolder.lastError())") }
+        do { return try decode(bytes) } catch { throw NodeFailure("\(error) (in '\(path)')") }
+    }
+
+    static func names(in directory: String) throws -> [String] {
+        guard access("\(directory)/.", R_OK) == 0 else {
+            throw NodeFailure("Expected a folder at '\(directory)', but got: \(DataFolder.lastError())")
+        }
+        return try FileManager.default.contentsOfDirectory(atPath: directory).sorted()
+    }
+
+    /// The backup at a path, or all that are in it, oldest first; and why any others cannot be read.
+    static func all(at path: String) throws -> (sound: [BackupFolder], faults: [String]) {
+        let names = try names(in: path)
+        if names.contains(manifestName) { return ([try BackupFolder(path: path)], []) }
+        var (sound, faults) = ([BackupFolder](), [String]())
+        for name in names where name.wholeMatch(of: /[0-9T.]+Z-node[0-9]+/) != nil {
+            do { sound.append(try BackupFolder(path: "\(path)/\(name)")) } catch { faults.append("\(error)") }
+        }
+        return (sound.sorted { $0.manifest.time < $1.manifest.time }, faults)
+    }
+
+    /// The backup to restore. Never guesses: the operator has to name one if some are damaged or of other clusters.
+    static func choose(at path: String, until: WallTime?) throws -> BackupFolder {
+        let (backups, faults) = try all(at: path)
+        let advice = "name the folder of one backup (see 'thalweg backup list \(path)')"
+        if let fault = faults.first { throw NodeFailure("\(fault); \(advice)") }
+        guard let oldest = backups.first else { throw NodeFailure("Expected a backup in '\(path)', but found none") }
+        let clusters = Set(backups.map(\.manifest.clusterID)).sorted()
+        guard clusters.count == 1 else {
+            throw NodeFailure(
+                "Expected backups of one cluster in '\(path)', but found \(clusters.joined(separator: " and ")); "
+                    + advice
+            )
+        }
+        let limit = until ?? .max
+        // Several nodes may write here. Of the newest backup of each, take the one whose log reaches furthest.
+        var nodes: Set<UInt64> = []
+        let candidates = backups.reversed().filter {
+            $0.manifest.time <= limit && nodes.insert($0.manifest.directoryID).inserted
+        }
+        let reaches = candidates.map { backup in
+            (backup: backup, time: try? min(limit, backup.reach()))
+        }
+        guard let newest = reaches.first else {
+            throw NodeFailure(
+                "Expected a time from \(oldest.manifest.time.text) on, when the oldest backup was taken, but got "
+                    + limit.text
+            )
+        }
+        guard newest.time != nil else { return newest.backup }
+        let furthest = reaches.compactMap(\.time).max()
+        return (reaches.first { $0.time == furthest } ?? newest).backup
+    }
+
+    /// The latest time that can be restored.
+    func reach() throws -> WallTime { try chunk(lastChunkNumber()).time }
+}
+
+extension WallTime {
+    /// Like `2027-11-22T03:39:24.120Z`.
+    var text: String { "\(UTCTime.text(rawValue / 1_000).dropLast()).\(String(1_000 + rawValue % 1_000).suffix(3))Z" }
+}

@@ -1,0 +1,27 @@
+import Identifiers
+import Synchronization
+
+/// Keeps a group's log from being cut below what backups still have to read.
+///
+/// A hold expires unless its reader makes progress, so a backup disk that hangs or is full cannot fill the data disk.
+final class LogHolds: Sendable {
+    private static let leaseMilliseconds: Int64 = 120_000
+    private let holds = Mutex<[UInt64: (after: LogIndex, since: WallTime, seen: WallTime)]>([:])
+
+    /// - Parameter isCaughtUp: whether the reader has everything, which counts as progress.
+    func hold(after index: LogIndex, for reader: UInt64, isCaughtUp: Bool, now: WallTime) {
+        holds.withLock { holds in
+            holds = holds.filter { now - $0.value.seen < Self.leaseMilliseconds }
+            if let known = holds[reader], known.after >= index, !isCaughtUp {
+                holds[reader] = (known.after, known.since, now)
+            } else {
+                holds[reader] = (index, now, now)
+            }
+        }
+    }
+
+    /// The entries after this one are needed.
+    func heldIndex(now: WallTime) -> LogIndex {
+        holds.withLock { $0.values.filter { now - $0.since < Self.leaseMilliseconds }.map(\.after).min() ?? .max }
+    }
+}

@@ -1,0 +1,141 @@
+import BackupCore
+import Foundation
+import Identifiers
+import JSON
+package import Logging
+import RaftCore
+import ReplicaCore
+import Synchronization
+
+/// Makes a new cluster from the survivors of a lost majority (decision 77).
+///
+/// Runs one survivor without its API, takes a backup of the best replica of each group, and restores that. The old
+/// data folders stay valid, so the old cluster can still be revived until the new one has taken work.
+package struct Recovery: Sendable {
+    private struct Survivor {
+        var node: NodeID
+        var excerpt: ReplicaExcerpt
+    }
+
+    /// How long the other nodes get to connect.
+    package var patience = Duration.seconds(10)
+    /// The first node of the new cluster; nil for a single server.
+    package var founder: ClusterSettings?
+    private let survivor: NodeConfiguration
+    private let data: String
+    private let progress: Restore.Progress
+
+    package init(from survivor: NodeConfiguration, into data: String, progress: @escaping Restore.Progress) {
+        self.survivor = survivor
+        self.data = data
+        self.progress = progress
+    }
+
+    /// - Parameter confirm: gets the plan in JSON, and throws unless the operator accepts it. May block.
+    /// - Returns: a report in JSON.
+    package func run(logger: Logger, confirm: @escaping @Sendable ([UInt8]) throws -> Void) async throws -> [UInt8] {
+        guard let settings = try ClusterSettings.load(folder: survivor.dataFolder) else {
+            throw NodeFailure("Expected the data folder of a cluster's node, but '\(survivor.dataFolder)' is none")
+        }
+        try Restore.check(founder, replaces: settings.clusterID)
+        let target = try RestoreTarget(path: data)
+        defer { target.discard() }
+        progress("opening the survivor")
+        let parts = try NodeParts(survivor, logger: logger)
+        do {
+            let report = try await recover(ReplicaAccess(base: parts.base, files: parts.files), target, confirm)
+            await parts.stop()
+            return report
+        } catch {
+            await parts.stop()
+            throw error
+        }
+    }
+
+    private func recover(
+        _ access: ReplicaAccess,
+        _ target: RestoreTarget,
+        _ confirm: @escaping @Sendable ([UInt8]) throws -> Void
+    ) async throws -> [UInt8] {
+        progress("looking for the other nodes")
+        let members = access.base.groups.cluster.view.withLock { $0.membership.configuration.allMembers }
+        let deadline = ContinuousClock.now + patience
+        while ContinuousClock.now < deadline, !Set(access.nodes).isSuperset(of: members) {
+            try await Task.sleep(for: .milliseconds(100))
+        }
+        let nodes = access.nodes
+        let groups = try await survey(access, nodes)
+        guard !groups.values.allSatisfy({ $0.contains { $0.excerpt.hasQuorum || $0.excerpt.isConfirmed } }) else {
+            throw NodeFailure(
+                "Expected a lost majority, but every group still has one; start this node again, and replace lost "
+                    + "nodes with 'thalweg cluster replace'"
+            )
+        }
+        let best = groups.compactMapValues { $0.max { $0.excerpt.isBehind($1.excerpt) }?.node }
+        progress("copying the best replica of each group")
+        let salvage = "\(data)/salvage"
+        let pace = CopyPace(bytesPerSecond: .max, beside: access.base.folder)
+        try await BackupWriter(access: access, folder: salvage, pace: pace, survivors: best).write()
+
+        return try await offload {
+            let backup = try BackupFolder(path: salvage)
+            let restored = try RollForward(backup, until: nil, isSalvage: true, into: data, progress: progress)
+            try FileManager.default.removeItem(atPath: salvage)
+            var report = restored.report
+            report.set("survivors", Self.rows(groups, best: best))
+            report.set("lostNodes", .array(members.filter { !nodes.contains($0) }.map { .whole($0.rawValue) }))
+            report.set("brokenTransfers", .whole(restored.gaps.reduce(0) { $0 + $1.sequences.count }))
+            try confirm(JSONValue.object(report).serialized())
+            if let node = access.nodes.first(where: { !nodes.contains($0) }) {
+                throw NodeFailure("Expected node \(node) to be lost, but it has just come back; run this again")
+            }
+            try target.finish(restored.groups, as: founder, noting: &report)
+            return JSONValue.object(report).serialized()
+        }
+    }
+
+    /// The sound replicas of every group, in the order of `nodes`.
+    private func survey(_ access: ReplicaAccess, _ nodes: [NodeID]) async throws -> [GroupID: [Survivor]] {
+        let groups = try await access.groups(isCurrent: false)
+        let request = ExcerptRequest(reader: 0, confirms: true)
+        // All at once, because each may wait in vain for its quorum.
+        let found = await withTaskGroup(of: Survivor?.self) { tasks in
+            for group in groups {
+                for node in nodes {
+                    tasks.addTask {
+                        let answer = try? await access.excerpt(of: group, request, from: [node])
+                        return answer.map { Survivor(node: node, excerpt: $0.excerpt) }
+                    }
+                }
+            }
+            var found: [Survivor] = []
+            for await case let survivor? in tasks { found.append(survivor) }
+            return found
+        }
+        let ordered = nodes.flatMap { node in found.filter { $0.node == node } }
+        let replicas = Dictionary(grouping: ordered, by: \.excerpt.run.group)
+        if let lost = groups.first(where: { replicas[$0] == nil }) {
+            throw NodeFailure(
+                "Expected a sound replica of group \(lost), but no survivor has one; start all other survivors, or "
+                    + "restore a backup"
+            )
+        }
+        return replicas
+    }
+
+    private static func rows(_ groups: [GroupID: [Survivor]], best: [GroupID: NodeID]) -> JSONValue {
+        let rows = groups.sorted { $0.key < $1.key }.flatMap { group, survivors in
+            survivors.map { survivor in
+                JSONValue(members: [
+                    "group": .whole(group.rawValue),
+                    "nodeId": .whole(survivor.node.rawValue),
+                    "term": .whole(survivor.excerpt.lastTerm.rawValue),
+                    "index": .whole(survivor.excerpt.lastIndex.rawValue),
+                    "time": .time(WallTime(reaching: survivor.excerpt.time)),
+                    "isBest": .bool(best[group] == survivor.node),
+                ])
+            }
+        }
+        return .array(rows)
+    }
+}

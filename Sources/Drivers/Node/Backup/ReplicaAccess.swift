@@ -1,0 +1,156 @@
+import BackupCore
+import ClusterTransport
+import Foundation
+import Identifiers
+import NIOPosix
+import ProcessEngine
+import RaftCore
+import RaftLog
+import ReplicaCore
+import StateStore
+import Synchronization
+
+/// Reads logs and snapshots for backups: from this node's replica of a group, or from another node's.
+struct ReplicaAccess: Sendable {
+    private static let confirmationTimeout = Duration.seconds(5)
+
+    let base: NodeBase
+    let files: GroupFiles
+
+    /// This node, then those that it is connected to.
+    var nodes: [NodeID] { [base.node] + (base.link?.reach.connected.sorted() ?? []) }
+
+    /// All groups of the cluster, as the saved state of group 0 lists them.
+    ///
+    /// - Parameter isCurrent: whether that state must have everything committed so far, which takes a quorum.
+    func groups(isCurrent: Bool) async throws -> [GroupID] {
+        if isCurrent, await !base.groups.cluster.requests.passReadBarrier(timeout: Self.confirmationTimeout) {
+            throw BackupWriter.noQuorum(.cluster)
+        }
+        let source = try source(.cluster)
+        return try await base.queryThreads.runIfActive { try source.folder.file(of: source.generation).clusterGroups() }
+    }
+
+    /// Asks the first of some nodes that has a sound replica of the group.
+    func excerpt(
+        of group: GroupID,
+        _ request: ExcerptRequest,
+        from nodes: [NodeID]
+    ) async throws -> (node: NodeID, excerpt: ReplicaExcerpt) {
+        var reasons: [String] = []
+        for node in nodes {
+            do {
+                guard node != base.node, let link = base.link else { return (node, try await answer(request, group)) }
+                let payload = ForwardedRequest.excerptWanted(group: group, request).encoded()
+                let answer = try await link.request(payload, to: node, timeout: .seconds(30))
+                return (node, try ReplicaExcerpt(decoding: answer))
+            } catch {
+                reasons.append("node \(node): \(error)")
+            }
+        }
+        throw NodeFailure(
+            "Expected a node with a sound replica of group \(group), but found none "
+                + "(\(reasons.joined(separator: "; "))); see 'thalweg cluster status'"
+        )
+    }
+
+    /// Answers another node.
+    func answer(_ request: ExcerptRequest, _ group: GroupID, to incoming: IncomingRequest) async {
+        guard let excerpt = try? await answer(request, group) else { return incoming.refuse() }
+        incoming.reply(excerpt.encoded())
+    }
+
+    private func answer(_ request: ExcerptRequest, _ group: GroupID) async throws -> ReplicaExcerpt {
+        guard let runner = base.groups[group] else { throw NodeFailure("it does not host the group") }
+        let isConfirmed = request.confirms ? try await catchUp(runner) : false
+        let view = runner.view.withLock { $0 }
+        guard view.damage == nil, view.block == nil, !view.isSplit else { throw NodeFailure("its state is in doubt") }
+        let members = view.membership.configuration
+        guard members.allMembers.contains(base.node) else { throw NodeFailure("it has not received the group") }
+        let isCaughtUp = request.after >= view.appliedIndex
+        runner.logHolds.hold(after: request.after, for: request.reader, isCaughtUp: isCaughtUp, now: base.clock.now)
+
+        var excerpt = try await base.queryThreads.runIfActive { try read(request, group) }
+        excerpt.applied = view.appliedIndex
+        excerpt.time = view.groupTime
+        excerpt.isConfirmed = isConfirmed
+        excerpt.hasQuorum = base.link?.reach.hasQuorum(members) ?? true
+        return excerpt
+    }
+
+    private func read(_ request: ExcerptRequest, _ group: GroupID) throws -> ReplicaExcerpt {
+        let source = try source(group)
+        let saved = try source.folder.file(of: source.generation).summary()
+        let status = try base.log.status(of: group)
+        var excerpt = ReplicaExcerpt(
+            run: LogRun(group: group, after: request.after),
+            saved: DigestSample(index: saved.position.appliedIndex, digest: saved.digest)
+        )
+        excerpt.compacted = status.snapshot.index
+        (excerpt.lastIndex, excerpt.lastTerm) = (status.lastIndex, status.lastTerm)
+        if request.after < request.through, request.after >= excerpt.compacted {
+            let (first, last) = (request.after.next, request.through)
+            excerpt.run.entries = try base.log.entries(of: group, from: first, through: last, maxBytes: 2 << 20)
+        }
+        return excerpt
+    }
+
+    /// Waits until the group's view shows everything acknowledged so far; false if that cannot be confirmed.
+    private func catchUp(_ runner: GroupRunner) async throws -> Bool {
+        guard await runner.requests.passReadBarrier(.current, timeout: Self.confirmationTimeout) else { return false }
+        // The view is published after the barrier opens, but the log already has all that the barrier waited for.
+        let end = try base.log.status(of: runner.group).lastIndex
+        let deadline = ContinuousClock.now + Self.confirmationTimeout
+        while runner.view.withLock({ $0.appliedIndex }) < end {
+            guard ContinuousClock.now < deadline else { return false }
+            try await Task.sleep(for: .milliseconds(5))
+        }
+        return true
+    }
+
+    private func source(_ group: GroupID) throws -> SnapshotExchange.Source {
+        guard let source = files[group] else { throw NodeFailure("Expected group \(group) here, but it has left") }
+        return source
+    }
+
+    /// Copies a node's state and history of a group into a new folder.
+    func snapshot(
+        of group: GroupID,
+        atLeast index: LogIndex,
+        from node: NodeID,
+        into folder: String,
+        pace: CopyPace
+    ) async throws -> SnapshotManifest {
+        try await offload { try DataFolder.makeFolder(folder) }
+        if node != base.node, let transport = base.link?.files {
+            var search = StateReplacement(
+                StateRepair(atLeast: index, sources: [node]),
+                for: base.node,
+                timing: StateReplacement.Timing(patience: 600_000)
+            )
+            let incoming = IncomingFolder(path: folder)
+            let fetch = StateFetch(transport: transport, group: group, incoming: incoming, clock: base.clock)
+            let first = search.begin(members: [], now: base.clock.now)
+            return try await fetch.run(first, of: &search).manifest
+        }
+        let source = try source(group)
+        return try await offload {
+            var waits = 0
+            return try SnapshotMaker.make(
+                group: group,
+                from: source.folder.file(of: source.generation),
+                history: source.history,
+                in: folder,
+                mayLink: false,
+                pace: { try pace.copied($0, into: folder) },
+                waitForHistory: {
+                    waits += 1
+                    guard waits < 3_000 else {
+                        throw NodeFailure("Expected the history of group \(group) to catch up, but it stays behind")
+                    }
+                    try pace.rest(seconds: 0.02)
+                }
+            )
+        }
+    }
+}

@@ -1,0 +1,82 @@
+import BackupCore
+import Foundation
+import Identifiers
+import JSON
+
+/// Lists, verifies and restores backups without a server. All calls block and return a report in JSON.
+package enum Restore {
+    /// Told what is being done now.
+    package typealias Progress = @Sendable (String) -> Void
+
+    /// The backups in a folder, and the times that each can restore.
+    package static func list(_ path: String) throws -> [UInt8] {
+        var (backups, faults) = try BackupFolder.all(at: path)
+        let items = backups.map { backup in
+            var reach = backup.manifest.time
+            do { reach = try backup.reach() } catch { faults.append("\(error)") }
+            return JSONValue(members: [
+                "name": .string(backup.name),
+                "clusterId": .string(backup.manifest.clusterID),
+                "version": .string(backup.manifest.version),
+                "time": .time(backup.manifest.time),
+                "until": .time(reach),
+                "bytes": .int(backup.manifest.byteCount),
+            ])
+        }
+        return JSONValue(members: ["items": .array(items), "faults": .array(faults.map { .string($0) })]).serialized()
+    }
+
+    /// Restores into a temporary folder within `scratch`, and removes that again.
+    package static func verify(_ path: String, scratch: String, progress: @escaping Progress) throws -> [UInt8] {
+        let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
+        defer { try? FileManager.default.removeItem(atPath: data) }
+        var report = try restore(path, until: nil, into: data, as: nil, progress)
+        for name in ["data", "clusterId", "nodeId"] { _ = report.remove(name) }
+        return JSONValue.object(report).serialized()
+    }
+
+    /// Makes a new data folder from a backup.
+    ///
+    /// - Parameters:
+    ///   - path: one backup, or a folder of backups.
+    ///   - until: milliseconds since 1970; nil for everything that was archived.
+    ///   - founder: the first node of the new cluster; nil for a single server.
+    package static func run(
+        from path: String,
+        until: Int64?,
+        into data: String,
+        as founder: ClusterSettings?,
+        progress: @escaping Progress
+    ) throws -> [UInt8] {
+        let report = try restore(path, until: until.map { WallTime($0) }, into: data, as: founder, progress)
+        return JSONValue.object(report).serialized()
+    }
+
+    private static func restore(
+        _ path: String,
+        until: WallTime?,
+        into data: String,
+        as founder: ClusterSettings?,
+        _ progress: @escaping Progress
+    ) throws -> JSONObject {
+        let backup = try BackupFolder.choose(at: path, until: until)
+        try check(founder, replaces: backup.manifest.clusterID)
+        let target = try RestoreTarget(path: data)
+        defer { target.discard() }
+        let restored = try RollForward(backup, until: until, into: data, progress: progress)
+        var report = restored.report
+        report.set("backup", .string(backup.path))
+        progress("saving")
+        try target.finish(restored.groups, as: founder, noting: &report)
+        return report
+    }
+
+    /// A node of the old cluster that comes back must find no one to talk to.
+    static func check(_ founder: ClusterSettings?, replaces clusterID: String) throws {
+        guard let founder, founder.clusterID == clusterID else { return }
+        throw NodeFailure(
+            "Expected the certificate of a new cluster, but '\(founder.certificates)' belongs to the old one "
+                + "(\(clusterID)), whose nodes could come back and corrupt it; give a new folder and add --new-ca"
+        )
+    }
+}

@@ -1,0 +1,150 @@
+import BackupCore
+import Identifiers
+import InstalledModules
+import ProcessEngine
+import RaftCore
+import RaftLog
+import Records
+import ReplicaCore
+import StateStore
+
+/// One group of a backup while it is rolled forward in a new data folder.
+final class RestoredGroup {
+    static let generation: UInt64 = 1
+
+    let group: GroupID
+    let state: SQLiteState
+    private(set) var position: StatePosition
+    /// The history was copied after the state, and the state must not end before it.
+    let earliestEnd: LogIndex
+    /// Entries that a later one has declared void.
+    var voided: Set<LogIndex> = []
+    /// Digests of the live state, by index.
+    var samples: [LogIndex: StateDigest] = [:]
+    /// Counts the snapshot's own digest, too.
+    private(set) var comparedDigests = 1
+    private let archiver: HistoryArchiver?
+    private let replay = EntryReplay(catalogue: .installed)
+
+    /// Copies a snapshot, and checks its files against their hashes and its rows against their digest.
+    ///
+    /// - Parameter mayMove: whether the source is a scratch copy on the same file system.
+    init(_ snapshot: SnapshotManifest, from source: String, mayMove: Bool, into data: String) throws {
+        group = snapshot.group
+        let historyPath = group == .cluster ? nil : "\(data)/history"
+        let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group)
+        let incoming = mayMove ? source : try folder.makeIncoming()
+        for file in snapshot.files where !mayMove { try Self.copy(file, from: source, to: incoming) }
+        try SnapshotInstaller.install(snapshot, from: incoming, as: Self.generation, current: 0, in: folder)
+        state = try folder.open(Self.generation, mayCreate: false)
+        position = state.position
+        archiver = try folder.openHistory(Self.generation, step: state.historyStep).map { history in
+            if let damage = history.damages.first { throw damage }
+            // Nothing expires here. The retention only makes new partitions as long as the old ones.
+            let span = history.partitions.last.map { $0.end - $0.start } ?? 0
+            let live = folder.file(of: Self.generation)
+            return try HistoryArchiver(live: live, folder: history, retention: .milliseconds(span) * 8)
+        }
+        earliestEnd = max(position.appliedIndex, archiver?.furthestIndex ?? .zero)
+    }
+
+    private static func copy(_ file: SnapshotFile, from source: String, to folder: String) throws {
+        let target = try IncomingFile(path: "\(folder)/\(file.name)", size: file.byteCount)
+        let damage = NodeFailure(
+            "Expected '\(source)/\(file.name)' to match its checksum, but it is damaged or truncated; use another "
+                + "copy or an older backup"
+        )
+        try file.read(in: source) { piece in
+            guard target.size + UInt64(piece.count) <= file.byteCount else { throw damage }
+            try target.append(Array(piece))
+        }
+        guard target.received(file.name) == file else { throw damage }
+        try target.finish()
+    }
+
+    // MARK: Transfers between groups
+
+    /// Tells the cut how far the state is with its transfers.
+    func noteLinks(in cut: inout ConsistentCut) throws {
+        let index = position.appliedIndex
+        for record in try state.rows(GroupLinkRecord.self).scan(limit: .max) {
+            var acknowledged = record.lastSent
+            while try state.outboxRecord(targetGroup: record.group, sequence: acknowledged) != nil { acknowledged -= 1 }
+            cut.note(.sent, record.lastSent, on: .init(from: group, to: record.group), at: index)
+            cut.note(.acknowledged, acknowledged, on: .init(from: group, to: record.group), at: index)
+            cut.note(.received, record.lastReceived, on: .init(from: record.group, to: group), at: index)
+        }
+    }
+
+    /// Tells the cut about the transfers in an entry.
+    func noteTransfers(of entry: LogEntry, in cut: inout ConsistentCut) throws {
+        guard entry.index > position.appliedIndex, !voided.contains(entry.index) else { return }
+        try replay.visitEvents(of: entry) { event in
+            if let row = event.as(TransferQueued.self)?.row {
+                cut.note(.sent, row.sequence, on: .init(from: group, to: row.targetGroup), at: entry.index)
+            } else if let event = event.as(TransferReceived.self) {
+                cut.note(.received, event.sequence, on: .init(from: event.sourceGroup, to: group), at: entry.index)
+            } else if let event = event.as(TransferAcknowledged.self) {
+                cut.note(.acknowledged, event.sequence, on: .init(from: group, to: event.targetGroup), at: entry.index)
+            }
+        }
+    }
+
+    /// Skips the numbers of transfers that this group has lost, so that later ones are neither held up nor taken for
+    /// repetitions.
+    func skip(_ gap: ConsistentCut.Gap) throws {
+        let rows = state.rows(GroupLinkRecord.self)
+        var record = GroupLinkRecord.blank
+        record.group = gap.missing == .sent ? gap.link.target : gap.link.source
+        record = try rows.get(record.id) ?? record
+        let last = gap.sequences.upperBound
+        if gap.missing == .sent { record.lastSent = last } else { record.lastReceived = last }
+        try state.begin()
+        try rows.put(record)
+        state.keep()
+    }
+
+    // MARK: Replay
+
+    func apply(_ run: LogRun, through end: LogIndex) throws {
+        let entries = run.entries.filter { $0.index > position.appliedIndex && $0.index <= end }
+        for entry in entries {
+            try replay.apply(entry, isVoid: voided.contains(entry.index), to: state, at: &position)
+            // The digest covers the members, whose changes are not replayed.
+            if entry.kind != .normal { samples = [:] }
+            if let expected = samples[entry.index] {
+                guard !expected.contradicts(state.digest) else {
+                    throw NodeFailure(
+                        "Expected digest \(expected) after entry \(entry.index) of group \(group), as the server had "
+                            + "it, but got \(state.digest); use another backup and report this"
+                    )
+                }
+                comparedDigests += 1
+            }
+            if state.needsSaving { try save() }
+        }
+        try archiver?.append(entries: entries.map { try HistoryEntry($0) }, now: position.time)
+    }
+
+    private func save() throws {
+        try state.commit(position)
+        try state.checkpointIfNeeded()
+    }
+
+    /// Starts the group's new incarnation: new members, new keys, and a log that begins where the state ends.
+    func refound(with members: Membership, in log: any DurableLog) throws {
+        guard let counter = KeyJump.counter(after: position.keyCounter, now: NodeClock.wall) else {
+            throw NodeFailure("Expected room for new keys in group \(group), but there is none; check the clock")
+        }
+        position.keyCounter = counter
+        try state.begin()
+        try state.setMembership(members.encoded())
+        state.requestDurableCommit()
+        try save()
+        let (index, term) = (position.appliedIndex, position.appliedTerm)
+        let start = SnapshotMetadata(index: index, term: term, configuration: members.configuration)
+        // The new cluster id already keeps the old nodes out, so Raft's own incarnation need not change.
+        try log.createGroup(group, incarnation: IncarnationID(1), snapshot: start)
+        try log.append(LogWrite(group: group, incarnation: IncarnationID(1), stateGeneration: Self.generation))
+    }
+}

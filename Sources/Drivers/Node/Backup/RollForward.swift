@@ -1,0 +1,160 @@
+import BackupCore
+import Identifiers
+import InstalledModules
+import JSON
+import ProcessEngine
+import RaftCore
+import ReplicaCore
+import StateStore
+
+/// Installs a backup's snapshots in a new data folder and replays its log to a consistent cut. Blocks.
+struct RollForward {
+    private let backup: BackupFolder
+    private let progress: Restore.Progress
+    /// In ascending order.
+    private(set) var groups: [RestoredGroup] = []
+    /// Empty for every backup of a cluster that had its quorums.
+    private(set) var gaps: [ConsistentCut.Gap] = []
+    private var time: WallTime
+    private var chunkCount: Int64 = 0
+
+    /// - Parameters:
+    ///   - until: nil for all of the archived log.
+    ///   - isSalvage: whether the backup is a scratch copy of the survivors of a lost majority.
+    init(
+        _ backup: BackupFolder,
+        until: WallTime?,
+        isSalvage: Bool = false,
+        into data: String,
+        progress: @escaping Restore.Progress
+    ) throws {
+        self.backup = backup
+        self.progress = progress
+        time = backup.manifest.time
+        for snapshot in try backup.manifest.snapshots.map({ try SnapshotManifest(encoded: $0) }) {
+            guard snapshot.schemaLevel == Schema.level else {
+                throw NodeFailure(
+                    "Expected a backup of schema level \(Schema.level), but got level \(snapshot.schemaLevel); "
+                        + "restore it with Thalweg \(backup.manifest.version), which took it"
+                )
+            }
+            progress("copying and checking group \(snapshot.group), \(snapshot.totalBytes >> 20) MiB")
+            let source = "\(backup.path)/\(snapshot.group)"
+            groups.append(try RestoredGroup(snapshot, from: source, mayMove: isSalvage, into: data))
+        }
+        let bounds = try survey(until: until)
+        var cut = ConsistentCut()
+        for group in groups { try group.noteLinks(in: &cut) }
+        try visitLog("finding a consistent cut") { group, run in
+            for entry in run.entries { try group.noteTransfers(of: entry, in: &cut) }
+        }
+        let (ends, gaps) = cut.latest(within: bounds)
+        try visitLog("replaying") { try $0.apply($1, through: ends[$0.group] ?? .zero) }
+        try checkCompleteness()
+        self.gaps = gaps
+        for gap in gaps { try close(gap, isAllowed: isSalvage) }
+    }
+
+    /// Reads the log as far as it is needed, and returns the entries at which each group may end.
+    private mutating func survey(until: WallTime?) throws -> [GroupID: ClosedRange<LogIndex>] {
+        var ends = groups.map(\.position.appliedIndex)
+        let limit = until ?? .max
+        for number in 1...(try backup.lastChunkNumber()) {
+            let isExtension = number > backup.manifest.chunkCount
+            if isExtension, time >= limit { break }
+            progress("checking the log, part \(number)")
+            let chunk: LogChunk
+            do {
+                chunk = try backup.chunk(number)
+            } catch  where isExtension {
+                throw NodeFailure("\(error); what comes before it can be restored with --until \(time.text)")
+            }
+            guard chunk.runs.map(\.group) == groups.map(\.group) else {
+                throw NodeFailure("Expected the backup's groups in part \(number) of its log, but got others")
+            }
+            for (place, run) in chunk.runs.enumerated() {
+                if let sample = run.sample { groups[place].samples[sample.index] = sample.digest }
+                groups[place].voided.formUnion(run.entries.compactMap(EntryReplay.voided))
+                for entry in run.entries where entry.index == ends[place].next {
+                    if isExtension, try WallTime(reaching: HistoryEntry(entry).time) > limit { break }
+                    ends[place] = entry.index
+                }
+            }
+            (chunkCount, time) = (number, max(time, chunk.time))
+        }
+        if let until, time < until {
+            throw NodeFailure(
+                "Expected an archived log that reaches \(until.text), but it ends at \(time.text): either nothing "
+                    + "happened after that or it was not archived. Give that time, or leave out --until"
+            )
+        }
+        time = min(time, limit)
+        var bounds: [GroupID: ClosedRange<LogIndex>] = [:]
+        for (group, end) in zip(groups, ends) {
+            guard group.earliestEnd <= end else {
+                throw NodeFailure(
+                    "Expected entry \(group.earliestEnd) of group \(group.group), but its log ends at \(end)"
+                )
+            }
+            bounds[group.group] = group.earliestEnd...end
+        }
+        return bounds
+    }
+
+    private func visitLog(_ purpose: String, _ body: (RestoredGroup, LogRun) throws -> Void) throws {
+        for number in stride(from: 1, through: chunkCount, by: 1) {
+            progress("\(purpose), part \(number) of \(chunkCount)")
+            for (group, run) in zip(groups, try backup.chunk(number).runs) { try body(group, run) }
+        }
+    }
+
+    /// Refuses a backup that lacks a group, or that this version could restore but not run.
+    private func checkCompleteness() throws {
+        let needed = [GroupID.cluster] + (try groups.first?.state.instanceGroups() ?? [])
+        if let missing = needed.first(where: { !groups.map(\.group).contains($0) }) {
+            throw NodeFailure("Expected every group in '\(backup.path)', but group \(missing) is missing")
+        }
+        let environment = EngineEnvironment(modelReader: BPMNModelReader(), timeZoneRules: SystemTimeZones())
+        for group in groups {
+            _ = try GroupMachine(group: group.group, environment: environment).featureLevel(of: group.state)
+        }
+    }
+
+    private func close(_ gap: ConsistentCut.Gap, isAllowed: Bool) throws {
+        let (source, target) = (gap.link.source, gap.link.target)
+        // A lost message harms one instance. Groups that disagree about definitions would harm all later ones.
+        guard isAllowed, source != .cluster, target != .cluster else {
+            throw NodeFailure(
+                "Expected groups \(source) and \(target) to agree on what they have exchanged, but they differ in "
+                    + "transfers \(gap.sequences); "
+                    + (isAllowed ? "start more survivors, or restore a backup" : "use another backup and report this")
+            )
+        }
+        try groups.first { $0.group == (gap.missing == .sent ? source : target) }?.skip(gap)
+    }
+
+    /// What was restored.
+    var report: JSONObject {
+        let rows = groups.map { group in
+            JSONValue(members: [
+                "group": .whole(group.group.rawValue),
+                "index": .whole(group.position.appliedIndex.rawValue),
+                "time": .time(WallTime(reaching: group.position.time)),
+                "digest": .string(group.state.digest.text),
+                "comparedDigests": .whole(group.comparedDigests),
+            ])
+        }
+        var report = JSONObject()
+        report.set("oldClusterId", .string(backup.manifest.clusterID))
+        report.set("until", .time(time))
+        report.set("groups", .array(rows))
+        return report
+    }
+}
+
+extension JSONValue {
+    static func whole(_ number: some BinaryInteger) -> JSONValue { .int(Int64(clamping: number)) }
+
+    /// Null for the time of a group in which nothing has happened.
+    static func time(_ time: WallTime) -> JSONValue { time > 0 ? .string(time.text) : .null }
+}

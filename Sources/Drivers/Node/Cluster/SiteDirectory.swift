@@ -1,0 +1,91 @@
+import ClusterTransport
+import Identifiers
+import RaftCore
+import ReplicaCore
+import Synchronization
+
+/// The site and the election priority of every node that this one has met (decision 78).
+///
+/// Nodes tell each other when they connect. The file `sites` remembers it, a line for each node, so that the site of a
+/// node that is down is still known after a restart. Safety never depends on it.
+final class SiteDirectory: Sendable {
+    private struct State {
+        var labels: [NodeID: NodeLabels] = [:]
+        var isSaved = true
+        /// Who has been told since they last connected.
+        var told: Set<NodeID> = []
+    }
+
+    private static let fileName = "sites"
+    private let state = Mutex(State())
+
+    var labels: [NodeID: NodeLabels] { state.withLock { $0.labels } }
+
+    /// Lines that cannot be read are skipped: the nodes will say it again.
+    func load(from folder: DataFolder, own: NodeLabels) {
+        let bytes = try? DataFolder.readFile("\(folder.path)/\(Self.fileName)", limit: 64 << 10)
+        state.withLock { state in
+            for line in String(decoding: bytes ?? [], as: UTF8.self).split(separator: "\n") {
+                let halves = line.split(separator: " ", maxSplits: 1)
+                guard halves.count == 2, let node = UInt64(halves[0]) else { continue }
+                state.labels[NodeID(node)] = NodeLabels(text: halves[1])
+            }
+            state.labels[NodeID(folder.identity.nodeID)] = own
+        }
+    }
+
+    func note(_ labels: NodeLabels, of node: NodeID) {
+        state.withLock { if $0.labels.updateValue(labels, forKey: node) ?? .standard != labels { $0.isSaved = false } }
+    }
+
+    func connectionChanged(with node: NodeID) { state.withLock { _ = $0.told.remove(node) } }
+
+    /// Tells newly connected nodes and saves what has changed, until it is cancelled.
+    func run(link: ClusterLink, folder: String) async {
+        let payload = ForwardedRequest.labels(labels[link.node] ?? .standard).encoded()
+        while (try? await Task.sleep(for: .milliseconds(500))) != nil {
+            for peer in link.reach.connected where state.withLock({ $0.told.insert(peer).inserted }) {
+                link.ask(payload, of: peer, timeout: .seconds(5), as: RequestTicket()) { result in
+                    // An older version refuses, and would do so again.
+                    if case .failure(let error) = result, error.code != .refused { self.connectionChanged(with: peer) }
+                }
+            }
+            guard !state.withLock({ exchange(&$0.isSaved, with: true) }) else { continue }
+            let text = labels.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value.text)\n" }.joined()
+            do {
+                try await offload { try DataFolder.writeDurably(text, to: Self.fileName, in: folder) }
+            } catch {
+                state.withLock { $0.isSaved = false }
+            }
+        }
+    }
+
+    /// For each group that this node leads, how many committed entries the best member of each site lacks.
+    func metricsText(_ views: [(group: GroupID, view: GroupView)]) -> String {
+        let labels = labels
+        let samples = views.filter(\.view.isLeader).flatMap { group, view in
+            let lags = view.peers.compactMap { peer in
+                labels[peer.id]?.site.map { ($0, view.commitIndex.distance(from: peer.match)) }
+            }
+            return Dictionary(lags, uniquingKeysWith: min).sorted { $0.key < $1.key }.map {
+                (labels: "{group=\"\(group)\",site=\"\($0.key)\"}", value: "\($0.value)")
+            }
+        }
+        let help = "Committed entries that no member of a site has yet."
+        return samples.isEmpty ? "" : NodeMetrics.gauge("thalweg_site_lag_entries", help: help, samples)
+    }
+}
+
+extension NodeConfiguration {
+    /// - Throws: what is wrong with them, in words for the operator.
+    package mutating func setLabels(site: String?, electionPriority: Int?) throws {
+        let priority = electionPriority ?? NodeLabels.standard.priority
+        guard let valid = NodeLabels(site: site, priority: priority) else {
+            throw NodeFailure(
+                "Expected a --site of 1 to 32 lowercase letters, digits and hyphens and an --election-priority of 0 "
+                    + "to 100, but got '\(site?.prefix(40) ?? "")' and \(priority)"
+            )
+        }
+        labels = valid
+    }
+}

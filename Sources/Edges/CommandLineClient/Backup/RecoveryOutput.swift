@@ -1,0 +1,129 @@
+import ArgumentParser
+import JSON
+import ProcessKit
+import Synchronization
+
+/// What `backup list`, `backup verify`, `restore` and `recover` print. Their reports arrive as JSON.
+package final class RecoveryOutput: Sendable {
+    private let isJSON: Bool
+    private let terminal = Terminal.current()
+    private let lastProgress = Mutex((purpose: "", time: ContinuousClock.now))
+
+    package init(isJSON: Bool) { self.isJSON = isJSON }
+
+    /// Runs a command; a failure becomes a message on standard error and exit code 1.
+    package func perform(_ body: (RecoveryOutput) async throws -> Void) async throws {
+        Interrupts.ignoreBrokenPipes()
+        do {
+            try await body(self)
+        } catch {
+            let failure = error as? ClientFailure ?? .refused("\(error)")
+            CommonOptions.report(failure, isJSON: isJSON)
+            throw ExitCode(failure.code.rawValue)
+        }
+    }
+
+    /// Tells a terminal about each new step. What follows a comma is detail, shown at most every two seconds.
+    package func progress(_ text: String) {
+        guard terminal.showsProgress else { return }
+        let purpose = String(text.prefix { $0 != "," })
+        lastProgress.withLock { last in
+            guard purpose != last.purpose || last.time.duration(to: .now) > .seconds(2) else { return }
+            last = (purpose, .now)
+            Console.note(text)
+        }
+    }
+
+    /// Prints the backups of a folder; throws if some cannot be read.
+    package func list(_ report: [UInt8]) throws {
+        let list = try show(report) { list in
+            var table = Table([.key("BACKUP"), .key("CLUSTER"), .key("RESTORES UNTIL"), .number("MIB")])
+            let items = list["items"].arrayValue ?? []
+            for item in items {
+                table.append([item.text("name"), item.text("clusterId"), item.text("until"), item.mebibytes("bytes")])
+            }
+            return items.isEmpty ? ["no backups"] : table.lines(fitting: terminal.width)
+        }
+        let faults = (list["faults"].arrayValue ?? []).compactMap(\.stringValue)
+        guard faults.isEmpty else { throw ClientFailure.refused(faults.joined(separator: "\n")) }
+    }
+
+    /// Prints the result of a trial restore.
+    package func verified(_ report: [UInt8]) throws {
+        try show(report) { ["\($0.text("backup")) is sound.", Self.reach($0), ""] + groupLines($0) }
+    }
+
+    /// Prints the result of a restore, and what to do next.
+    package func restored(_ report: [UInt8]) throws {
+        try show(report) { ["Restored \($0.text("backup")).", Self.reach($0), ""] + groupLines($0) + Self.next($0) }
+    }
+
+    /// Prints the result of a recovery, and what to do next.
+    package func recovered(_ report: [UInt8]) throws {
+        try show(report) { ["Recovered. Stop the other survivors; they belong to the old cluster."] + Self.next($0) }
+    }
+
+    /// Shows what a recovery would keep and lose, and throws unless the operator confirms with the cluster's id.
+    package func confirmRecovery(_ report: [UInt8], answer: String?) throws {
+        let plan = try JSONParser.parse(report)
+        let id = plan.text("oldClusterId")
+        if !isJSON || answer == nil { try show(report, or: planLines) }
+        let typed = answer ?? (isJSON ? nil : Console.answer(to: "To give up cluster \(id), type its id: "))
+        guard typed == id else {
+            throw ClientFailure.usage("not confirmed, so nothing was recovered; type the id, or add --confirm \(id)")
+        }
+    }
+
+    private func planLines(_ plan: JSONValue) -> [String] {
+        var table = Table([
+            .number("GROUP"), .number("SURVIVOR"), .number("TERM"), .number("ENTRY"), .key("LAST CHANGE"),
+            .text("BEST"),
+        ])
+        for row in plan["survivors"].arrayValue ?? [] {
+            let numbers = ["group", "nodeId", "term", "index"].map(row.digits)
+            table.append(numbers + [row["time"].stringValue ?? "-", row["isBest"].boolValue == true ? "yes" : "no"])
+        }
+        let lost = (plan["lostNodes"].arrayValue ?? []).compactMap(\.integerValue).map { "node \($0)" }
+        var lines = table.lines(fitting: terminal.width) + ["", "The new cluster would start from:"] + groupLines(plan)
+        lines += [
+            "", "No answer from \(lost.joined(separator: ", ")).",
+            "Whatever they acknowledged after these entries will be lost. If they are only",
+            "cut off and still running, two clusters will do the same work: switch them off.",
+        ]
+        if let broken = plan["brokenTransfers"].int64Value, broken > 0 {
+            lines += [
+                "Messages, subscriptions or signals that only one of two groups remembers: \(broken).",
+                "The instances involved may miss a message or get it twice.",
+            ]
+        }
+        return lines + [""]
+    }
+
+    private func groupLines(_ report: JSONValue) -> [String] {
+        var table = Table([.number("GROUP"), .number("ENTRY"), .key("LAST CHANGE"), .text("DIGEST")])
+        for row in report["groups"].arrayValue ?? [] {
+            table.append([row.digits("group"), row.digits("index"), row["time"].stringValue ?? "-", row.text("digest")])
+        }
+        return table.lines(fitting: terminal.width)
+    }
+
+    private static func reach(_ report: JSONValue) -> String {
+        "It has everything acknowledged before \(report.text("until"))."
+    }
+
+    private static func next(_ report: JSONValue) -> [String] {
+        let start = "  thalweg serve --data \(report.text("data"))"
+        guard let node = report["nodeId"].int64Value else { return ["", "Start the server:", start] }
+        return [
+            "", "Node \(node) is the only member of the new cluster \(report.text("clusterId")). Start it:", start,
+            "Then add the other machines with: thalweg cluster join --voter",
+        ]
+    }
+
+    @discardableResult
+    private func show(_ report: [UInt8], or lines: (JSONValue) -> [String]) throws -> JSONValue {
+        let document = try JSONParser.parse(report)
+        try Console.lines(isJSON ? [document.compactText] : lines(document).map(TerminalText.sanitized))
+        return document
+    }
+}

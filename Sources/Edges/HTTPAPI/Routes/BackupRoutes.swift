@@ -1,0 +1,50 @@
+import Gateway
+import Identifiers
+import JSON
+import NIOHTTP1
+
+/// Taking a backup and watching it. A request carries no parameters: only the server's options say where it writes.
+enum BackupRoutes {
+    static let path = "/thalweg/v1/backups"
+    static let routes = [Route(.POST, path, request), Route(.GET, path, show)]
+
+    @Sendable
+    private static func request(_ call: Call) async throws -> Response {
+        _ = try call.object(allowed: [], isRequired: false)
+        await call.backend.administration.requestBackup()
+        return try await show(call)
+    }
+
+    @Sendable
+    private static func show(_ call: Call) async throws -> Response {
+        guard let status = await call.backend.administration.backupStatus() else {
+            throw Problem(
+                status: 409,
+                title: "INVALID_STATE",
+                detail: "Expected a server with a backup folder, but this one has none; start it with --backup-dir"
+            )
+        }
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("directory", status.directory)
+        writer.member("requested", status.requested)
+        writer.member("started", status.started)
+        writer.member("finished", status.finished)
+        writer.member("copiedBytes", status.copiedBytes)
+        writer.optionalMember("failure", status.failure)
+        writer.optionalMember("archivedUntil", status.archivedUntil.map { DateTime.text($0.rawValue) })
+        writer.optionalMember("archiveFailure", status.archiveFailure)
+        writer.key("items")
+        writer.beginArray()
+        for backup in status.backups {
+            writer.beginObject()
+            writer.member("name", backup.name)
+            writer.member("time", DateTime.text(backup.time.rawValue))
+            writer.member("bytes", backup.byteCount)
+            writer.endObject()
+        }
+        writer.endArray()
+        writer.endObject()
+        return .json(writer)
+    }
+}

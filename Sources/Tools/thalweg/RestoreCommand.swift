@@ -1,0 +1,160 @@
+import ArgumentParser
+import ClusterCertificates
+import CommandLineClient
+import Foundation
+import Gateway
+import HTTPAPI
+import Logging
+import Node
+
+/// What `restore` and `recover` make: a single server, or the first node of a new cluster.
+struct FounderOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The data folder to make, new or empty.", valueName: "folder"))
+    var data: String
+
+    @Option(help: ArgumentHelp("For a cluster: this node's certificates, of a new authority.", valueName: "folder"))
+    var certs: String?
+
+    @Option(
+        help: ArgumentHelp("Make that authority here, and a certificate for node 1 in --certs.", valueName: "folder")
+    )
+    var newCa: String?
+
+    @Option(help: ArgumentHelp("For a cluster: where the other nodes reach this one.", valueName: "host:port"))
+    var address: String?
+
+    @Option(help: ArgumentHelp("Where to listen for other nodes, if not at --address.", valueName: "host:port"))
+    var listen: String?
+
+    func validate() throws {
+        guard (certs != nil && address != nil) || [certs, address, newCa, listen].allSatisfy({ $0 == nil }) else {
+            throw ValidationError("Expected both --certs and --address for a cluster, or neither for a single server.")
+        }
+    }
+
+    /// Nil for a single server. Certificates that an earlier attempt has made are used again.
+    func settings() throws -> ClusterSettings? {
+        guard let certs, let address else { return nil }
+        let own = try FormatOptions.address(address, "--address")
+        if let newCa, access("\(certs)/\(CertificateFolder.certificateName)", F_OK) != 0 {
+            let hosts = [try HostName(own.host)]
+            let now = UTCTime.now()
+            _ = try ClusterAuthority.create(in: newCa, clusterID: .random(), validity: Validity(now: now, days: 3_650))
+            let year = try Validity(now: now, days: 365)
+            _ = try ClusterAuthority.createNode(1, hosts: hosts, authorityFolder: newCa, in: certs, validity: year)
+        }
+        let identity = try CertificateFolder.read(certs)
+        return try ClusterSettings(
+            founder: identity.nodeID,
+            clusterID: identity.clusterID.description,
+            certificates: try ClusterSettings.absolute(certs),
+            members: [ClusterMember(node: identity.nodeID, address: own)],
+            listen: try listen.map { try FormatOptions.address($0, "--listen") }
+        )
+    }
+}
+
+/// `restore`: makes a data folder from a backup.
+struct RestoreCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restore",
+        abstract: "Make a new server or cluster from a backup.",
+        discussion: """
+            For a cluster, restore on one machine, start it, and add the others with "thalweg cluster join \
+            --voter". The cluster gets a new id, and keys that the old one issued are never issued again.
+
+            Examples:
+              thalweg restore --from /backup/thalweg --data data
+              thalweg restore --from /backup/thalweg --data data \\
+                --until 2027-03-01T14:05:00+01:00
+              thalweg restore --from /backup/thalweg --data data \\
+                --new-ca ca --certs node1 --address 10.0.0.1:9301
+            """
+    )
+
+    @Option(help: ArgumentHelp("One backup, or a folder of backups to choose from.", valueName: "folder"))
+    var from: String
+
+    @Option(
+        help: ArgumentHelp("The moment to go back to. Default: the latest there is.", valueName: "time"),
+        transform: { text in
+            guard let time = DateTime.milliseconds(text), time > 0 else {
+                throw ValidationError("Expected a time with its zone, like 2027-03-01T13:05:00Z.")
+            }
+            return time
+        }
+    )
+    var until: Int64?
+
+    @OptionGroup var founder: FounderOptions
+    @OptionGroup var report: ReportOptions
+
+    func run() async throws {
+        try await report.output.perform { output in
+            let settings = try founder.settings()
+            try output.restored(
+                Restore.run(from: from, until: until, into: founder.data, as: settings, progress: output.progress)
+            )
+        }
+    }
+}
+
+/// `recover`: makes a new cluster from the survivors of a lost majority.
+struct RecoverCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recover",
+        abstract: "Make a new cluster from the survivors of a lost majority.",
+        discussion: """
+            For when most voters are gone for good; this is also how a standby site takes over. Stop one survivor, \
+            leave the others running, and run this on the stopped one. It shows how far each survivor is and what \
+            may be lost, asks for confirmation, and takes every group from its best survivor. It refuses while a \
+            majority answers. The old data folder stays usable.
+
+            Example:
+              thalweg recover --from data.old --data data \\
+                --new-ca ca --certs node1 --address 10.0.0.3:9301
+            """
+    )
+
+    @Option(help: ArgumentHelp("The data folder of the stopped survivor.", valueName: "folder"))
+    var from: String
+
+    @OptionGroup var founder: FounderOptions
+
+    @Option(help: ArgumentHelp("Confirm without being asked, with the old cluster's id.", valueName: "id"))
+    var confirm: String?
+
+    @Option(help: ArgumentHelp("How long to look for the other nodes.", valueName: "seconds"))
+    var wait = 10
+
+    @OptionGroup var report: ReportOptions
+
+    func validate() throws {
+        guard (1...3_600).contains(wait) else {
+            throw ValidationError("Expected 1 to 3600 seconds for --wait, but got \(wait).")
+        }
+    }
+
+    func run() async throws {
+        var logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
+        logger.logLevel = .error
+        let survivor = NodeConfiguration(
+            dataFolder: from,
+            // The server's own retention is not known here, so nothing may expire.
+            historyRetention: .seconds(100 * 365 * 86_400),
+            host: "",
+            version: ThalwegVersion.current,
+            onFailure: { [logger] reason in
+                logger.critical("this survivor cannot run; use another", metadata: ["reason": "\(reason)"])
+                _exit(70)
+            }
+        )
+        try await report.output.perform { [confirm] output in
+            var recovery = Recovery(from: survivor, into: founder.data, progress: output.progress)
+            recovery.patience = .seconds(wait)
+            recovery.founder = try founder.settings()
+            let result = try await recovery.run(logger: logger) { try output.confirmRecovery($0, answer: confirm) }
+            try output.recovered(result)
+        }
+    }
+}
