@@ -46,25 +46,32 @@ extension Execution {
         }
     }
 
-    /// One transfer for each deployment, so that none is larger than a deployment may be. Each deployment has used a
-    /// sequence, so these stay below the next one that all groups share.
+    /// One transfer for the files and one for the definitions of each deployment, so that none is larger than a
+    /// deployment may be. Each of these has used a sequence before, so they stay below the next that all groups share.
     private func queueDefinitions(for target: GroupID) throws {
-        var rest = try state.rows(DefinitionRecord.self).scan(limit: Self.definitionLimit + 1)[...]
+        let files = try byDeployment(FileVersionRecord.self, \.deploymentKey).map { Transfer.files($0, resources: []) }
+        let definitions = try byDeployment(DefinitionRecord.self, \.deploymentKey)
+        for (place, content) in (files + definitions.map { .definitions($0, resources: []) }).enumerated() {
+            try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: Int64(place + 1), content: content)))
+        }
+    }
+
+    private func byDeployment<Row: Record>(_ type: Row.Type, _ deployment: (Row) -> Key) throws -> [[Row]] {
+        var rest = try state.rows(type).scan(limit: Self.definitionLimit + 1)[...]
         guard rest.count <= Self.definitionLimit else {
             throw Rejection(
                 .invalidState,
-                "Expected at most \(Self.definitionLimit) versions of process definitions to add a group, but the "
-                    + "cluster has more; that is not supported yet"
+                "Expected at most \(Self.definitionLimit) versions of definitions or of resources to add a group, but "
+                    + "the cluster has more; that is not supported yet"
             )
         }
-        var sequence: Int64 = 0
-        while let deployment = rest.first?.deploymentKey {
-            let definitions = Array(rest.prefix { $0.deploymentKey == deployment })
-            rest = rest.dropFirst(definitions.count)
-            sequence += 1
-            let content = Transfer.definitions(definitions, resources: [])
-            try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
+        var deployments: [[Row]] = []
+        while let first = rest.first {
+            let rows = Array(rest.prefix { deployment($0) == deployment(first) })
+            rest = rest.dropFirst(rows.count)
+            deployments.append(rows)
         }
+        return deployments
     }
 
     /// Sends something from the cluster's group to all groups of instances, under one sequence.
