@@ -42,6 +42,28 @@ import Testing
         #expect(try cluster.create("service-task", in: 2)?.createdInstance != nil)
     }
 
+    @Test func `an added group gets every version of the linked resources, and those that come later`() throws {
+        let cluster = try SeveralGroups(2, founded: 1)
+        func deploy(_ version: UInt8) throws {
+            let file = DeploymentResource(name: "letter.txt", content: [version])
+            try cluster.send(.deploy(resources: [file], tenantID: defaultTenantID), to: 0)
+        }
+        _ = try cluster.deploy("service-task")
+        // More than are sent at once.
+        for version in UInt8(1)...20 { try deploy(version) }
+
+        try addGroup(cluster)
+        try deploy(21)
+        try cluster.settle()
+
+        let state = cluster.groups[2].state
+        let contents = try state.rows(FileVersionRecord.self).scan(limit: 99).map {
+            try state.resource($0.key)?.content
+        }
+        #expect(contents == (UInt8(1)...21).map { [$0] })
+        #expect(cluster.answers.count == 22)
+    }
+
     @Test func `a group does not become visible before it has the definitions`() throws {
         let cluster = try SeveralGroups(2, founded: 1)
         _ = try cluster.deploy("service-task")

@@ -246,7 +246,7 @@ enum CodingSamples {
         timers: [timer]
     )
 
-    private static let layout = ClusterLayoutRecord(version: 7, counts: GroupCounts(founded: 3), content: [1, 2])
+    private static let placement = ClusterLayoutRecord(version: 7, counts: GroupCounts(founded: 3), content: [1, 2])
 
     static let answers: [Answer] = [
         .deployed(.init(key: key, tenantID: "t", processes: [], files: [file])),
@@ -556,7 +556,7 @@ enum CodingSamples {
         ("transferReceived", TransferReceived(sourceGroup: 0, sequence: 3)),
         ("quarantined", Quarantined(quarantine)),
         ("quarantineLifted", QuarantineLifted(subject: "instance:5")),
-        ("layoutChanged", LayoutChanged(layout)),
+        ("layoutChanged", LayoutChanged(placement)),
         ("alarmsChanged", AlarmsChanged(from: AlarmBook(), to: alarmBook)),
         ("alarmsChanged-removed", AlarmsChanged(from: alarmBook, to: AlarmBook())),
         ("featureLevelRaised", FeatureLevelRaised(level: FeatureLevel(2))),
@@ -708,7 +708,7 @@ enum CodingSamples {
         .migrateInstance(key, to: other, [.init("a", to: "b"), .init("", to: "")]),
         .createBatchOperation(.init(.modify, definitionKey: key, mappings: [.init("a", to: "b")])),
         .addBatchItems(.init(to: key, position: 3, [batchItem], isLast: true)), .controlBatchOperation(key, .cancel),
-        .deleteInstance(key), .changeLayout(layout), .rehearse(.init(key, modification)),
+        .deleteInstance(key), .changeLayout(placement), .rehearse(.init(key, modification)),
         .rehearse(.init(key, .init(.migrate, definitionKey: other, mappings: [.init("a", to: "b")]))),
     ]
 
