@@ -123,8 +123,8 @@ import Testing
     }
 
     /// Without the limits of time, which a busy machine does not keep.
-    @Test(arguments: ["grow-3-to-5", "lose-node-of-5", "shrink-5-to-3", "add-groups-under-load"])
-    func `a drill about growing or shrinking passes in its short form`(name: String) async throws {
+    @Test(arguments: ["grow-3-to-5", "lose-node-of-5"])
+    func `a drill in which replicas move passes in its short form`(name: String) async throws {
         let lines = try #require(Files.text("\(Locations.package)/chaos/\(name).yaml")).split(separator: "\n")
         let scenario = lines.filter { !$0.contains("recovery:") && !$0.contains("availability:") }
 

@@ -80,7 +80,13 @@ extension FaultInjector {
         guard let server = self.cluster.present.first(where: { $0 != node }) else {
             throw DrillFailure("Expected another node in the cluster")
         }
-        try self.cluster.run(["cluster"] + arguments + ["--server", self.cluster.addresses[server].description])
+        let command = ["cluster"] + arguments + ["--server", self.cluster.addresses[server].description]
+        // Each may be repeated, and has to be when a leader changes under it. The last attempt says what is wrong.
+        for _ in 0..<3 {
+            if (try? self.cluster.run(command)) != nil { return }
+            self.last(2)
+        }
+        try self.cluster.run(command)
     }
 
     private func replicas(on node: Int, _ placement: JSONValue) -> Int {
