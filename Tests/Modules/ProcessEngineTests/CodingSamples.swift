@@ -8,10 +8,10 @@ import StateMachine
 
 /// One of everything that is stored, with every field set, and again with every optional field empty.
 enum CodingSamples {
-    private static let key = Key(group: 1, counter: 5)
-    private static let other = Key(group: 0, counter: (1 << 51) - 1)
-    private static let text = "grüße \u{1F4E6}"
-    private static let variables = VariableDocument([
+    static let key = Key(group: 1, counter: 5)
+    static let other = Key(group: 0, counter: (1 << 51) - 1)
+    static let text = "grüße \u{1F4E6}"
+    static let variables = VariableDocument([
         .init(name: "a", value: Array("[1,2]".utf8)), .init(name: "", value: []),
     ])
     private static let rejection = Rejection(.invalidState, "Expected a, but got b")
@@ -246,7 +246,7 @@ enum CodingSamples {
         timers: [timer]
     )
 
-    private static let placement = ClusterLayoutRecord(version: 7, counts: GroupCounts(founded: 3), content: [1, 2])
+    static let placement = ClusterLayoutRecord(version: 7, counts: GroupCounts(founded: 3), content: [1, 2])
 
     static let answers: [Answer] = [
         .deployed(.init(key: key, tenantID: "t", processes: [], files: [file])),
@@ -321,7 +321,7 @@ enum CodingSamples {
     ]
 
     private static let layout = ProcessLayoutRecord(definitionKey: key, elementIDs: ["p", text], flowIDs: ["f"])
-    private static let signal = SignalRecord(
+    static let signal = SignalRecord(
         key: key,
         name: text,
         variables: variables,
@@ -576,7 +576,7 @@ enum CodingSamples {
         ),
     ]
 
-    private static let file = FileVersionRecord(key: key, resourceID: text, name: "a", version: 2, versionTag: "v")
+    static let file = FileVersionRecord(key: key, resourceID: text, name: "a", version: 2, versionTag: "v")
     private static let suspension = SuspensionRecord(processInstanceKey: key, requestedKey: other, signalsLeft: 3)
 
     private static let instructions: [(name: String, event: any EventKind)] = [
@@ -588,7 +588,7 @@ enum CodingSamples {
         ("signalKept", SignalKept(signal)), ("businessIDAssigned", BusinessIDAssigned(key: key, businessID: text)),
     ]
 
-    private static let batchItem = BatchItem(key, processInstanceKey: other, rootInstanceKey: key)
+    static let batchItem = BatchItem(key, processInstanceKey: other, rootInstanceKey: key)
 
     private static let batches: [(name: String, event: any EventKind)] = [
         (
@@ -630,123 +630,11 @@ enum CodingSamples {
         ("deletionsForgotten", DeletionsForgotten(count: 500)),
     ]
 
-    private static let alarmChanges: [AlarmChange] = [
+    static let alarmChanges: [AlarmChange] = [
         .seen(Finding(kind: "k", source: "s", severity: .warning, summary: "text")),
         .delivered(alarm: "k:s", AlarmDelivery(of: .blank, to: "c", at: 3)), .acknowledge(alarm: "k:s", comment: "a"),
         .silence(SilenceRecord(pattern: "*", startsAt: 1, endsAt: 2, comment: "b")), .gone(alarm: "k:s"),
         .clear(alarm: "k:s"), .unsilence(pattern: "p"), .adopt(.blank),
     ]
     private static let alarmBook = alarmChanges.reduce(into: AlarmBook()) { try? $0.apply($1, at: 0) }
-
-    static let commands: [Command] = [
-        .assignBusinessID(text, to: key), .suspendInstance(key, includesCalled: true, keepsSignals: true),
-        Command(ChangeAlarms(alarmChanges, at: 5)),
-        Command(Command.ResolveIncident(key: other), by: Requester(subject: "ada", tenantID: "t")),
-        .deploy(resources: [DeploymentResource(name: "a", content: [1])], tenantID: "t"),
-        .createInstance(
-            .init(
-                definition: .processID("p", version: 3),
-                variables: variables,
-                tenantID: "t",
-                startElementIDs: ["e"],
-                tags: ["a"],
-                businessID: "b",
-                awaitedResult: AwaitedResult(fetchVariables: ["x"])
-            )
-        ),
-        .createInstance(.init(definition: .key(key))), .createInstance(.init(definition: .processID("", version: nil))),
-        .cancelInstance(key),
-        .activateJobs(
-            .init(
-                type: "w",
-                worker: "x",
-                timeoutMilliseconds: 1,
-                limit: 2,
-                fetchVariables: ["a"],
-                tenantIDs: ["t", "u"],
-                withLease: true
-            )
-        ),
-        .completeJob(key, variables: variables, lease: "l"), .completeJob(other, variables: .init(), lease: nil),
-        .failJob(
-            key,
-            .init(retries: 1, errorMessage: "m", retryBackOffMilliseconds: 2, variables: variables),
-            lease: nil
-        ),
-        .throwJobError(key, .init(errorCode: "c", errorMessage: "m", variables: variables), lease: "l"),
-        .updateJob(key, .init(retries: 1, timeoutMilliseconds: 2, priority: 3), lease: nil),
-        .updateJob(key, .init(), lease: nil),
-        .publishMessage(
-            .init(
-                name: "m",
-                correlationKey: "c",
-                timeToLiveMilliseconds: 1,
-                messageID: "i",
-                variables: variables,
-                tenantID: "t"
-            )
-        ),
-        .correlateMessage(.init(name: "m", correlationKey: "c", variables: variables, tenantID: "t")),
-        .resolveIncident(key), .setVariables(scope: key, variables: variables, isLocal: true),
-        .assignUserTask(key, assignee: "a", allowOverride: true, action: "x"), .unassignUserTask(key),
-        .updateUserTask(key, change, action: nil), .completeUserTask(key, variables: variables, action: "y"),
-        .evaluateConditions(variables, definitionKey: key, tenantID: "t"), .evaluateConditions(.init()),
-        .liftQuarantine(group: 1, subject: "command:-7"),
-        .activateAdHocElements(
-            .init(key: key, elements: [.init(elementID: "a", variables: variables)], cancelsRemaining: true)
-        ),
-        .completeAdHocJob(
-            .init(key: key, variables: variables, lease: "l", elements: [.init(elementID: "a")], isFulfilled: true)
-        ),
-        .completeTaskListener(
-            .init(key: key, lease: "l", isDenied: true, deniedReason: "no", assignee: "", corrections: .init())
-        ),
-        .modifyInstance(key, .init()),
-        .evaluateExpression(.init("=a", scope: key, variables: variables, tenantID: "t")),
-        .evaluateExpression(.init("a")), .deleteResource(other), .suspendInstance(key), .resumeInstance(key),
-        .modifyInstance(key, modification),
-        .migrateInstance(key, to: other, [.init("a", to: "b"), .init("", to: "")]),
-        .createBatchOperation(.init(.modify, definitionKey: key, mappings: [.init("a", to: "b")])),
-        .addBatchItems(.init(to: key, position: 3, [batchItem], isLast: true)), .controlBatchOperation(key, .cancel),
-        .deleteInstance(key), .changeLayout(placement), .rehearse(.init(key, modification)),
-        .rehearse(.init(key, .init(.migrate, definitionKey: other, mappings: [.init("a", to: "b")]))),
-    ]
-
-    private static var modification: Command.ModifyInstance {
-        let local = ScopedVariables(variables, scopeID: "s")
-        return .init(
-            activate: [.init("a", ancestorKey: other, variables: [local, .init(variables)]), .init("b")],
-            move: [
-                .init(.instance(key), to: "c", ancestor: .instance(other), variables: [local]),
-                .init(.element("d"), to: "e", ancestor: .inferred), .init(.element("d"), to: "e"),
-                .init(.element("d"), to: "e", ancestor: .sourceParent),
-            ],
-            terminate: [.instance(other), .element("f")]
-        )
-    }
-
-    static let internalCommands: [InternalCommand] = [
-        .receive(.files([file], resources: [resource]), sourceGroup: 0, sequence: 1),
-        .receive(.deletion(key, at: 7), sourceGroup: 1, sequence: 2),
-        .receive(.subscription(subscription, isNew: true), sourceGroup: 2, sequence: 1),
-        .receive(.subscriptionEnded(key), sourceGroup: 2, sequence: 2),
-        .receive(.message(key, for: other, variables), sourceGroup: 1, sequence: 3),
-        .receive(.messageTaken(key, by: other), sourceGroup: 2, sequence: 4),
-        .receive(.messageTaken(key, by: nil), sourceGroup: 2, sequence: 5),
-        .receive(.signal(signal), sourceGroup: 2, sequence: 6),
-        .receive(outbox.content, sourceGroup: 0, sequence: 3), .acknowledge(targetGroup: 1, sequence: 4),
-        .returnJob(key, activation: 2), .triggerTimer(key), .expireJob(key), .expireMessage(key), .continueSteps(key),
-        .quarantine(subject: .transfer(sourceGroup: 0, sequence: 5), reason: text, mark: quarantine.mark),
-        .forgetRequests(.polls, through: 6), .closeSubmissions(GatewayID(.results, incarnation: 7), below: 8),
-    ]
-
-    private static var change: Command.UserTaskChange {
-        var change = Command.UserTaskChange()
-        change.dueDate = ""
-        change.followUpDate = "2027-01-01T00:00:00Z"
-        change.candidateUsers = []
-        change.candidateGroups = ["g"]
-        change.priority = 4
-        return change
-    }
 }
