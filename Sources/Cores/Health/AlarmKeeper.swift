@@ -36,8 +36,7 @@ struct AlarmKeeper: Sendable {
         now: WallTime
     ) -> [HealthAction] {
         guard let rank = picture.nodes.firstIndex(where: { $0.node == picture.observer }) else { return [] }
-        let leaders = picture.leaders
-        let leader = leaders[.cluster]
+        let leader = picture.leaders[.cluster]
         let isLeader = leader == picture.observer
         let book = ownBook ?? shared.book
         var wanted = dispatchers.indices.flatMap { dispatchers[$0].changes(to: book) }
@@ -65,7 +64,7 @@ struct AlarmKeeper: Sendable {
         }
         let (current, isAlone) = (ownBook ?? book, ownBook != nil)
         for index in dispatchers.indices {
-            let isServing = !isAlone && picture.hasQuorum == true && leaders.count == picture.commitIndexes.count
+            let isServing = !isAlone && picture.hasQuorum == true && picture.leaderlessGroups.isEmpty
             let notice = dispatchers[index].next(
                 from: current,
                 isWithoutQuorum: isAlone,

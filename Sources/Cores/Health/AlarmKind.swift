@@ -31,8 +31,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     var raiseDelay: Int64 {
         switch self {
         case .nodeDown, .siteLost, .diskStalled, .diskSpace, .certificateExpiry, .stateMismatch, .fileDamage: 0
-        case .backupOld, .incidents, .alarmStorm, .test: 0
-        case .quorumLost: 2_000
+        case .backupOld, .alarmStorm, .test: 0
+        case .quorumLost, .incidents: 2_000
         case .linkDown, .noLeader, .singleCopy, .clockSkew: 5_000
         case .replicaLag, .memoryHigh: 30_000
         case .timersOverdue, .jobsUnattended, .channelFailing: 60_000

@@ -25,7 +25,9 @@ struct ClusterChecks {
         }
         let consequences = (sites + leaderless + singleCopy).map { inhibited($0) }
         let reported = picture.nodes.flatMap { $0.heartbeat?.findings ?? [] }
-        return Array([quorum, absences, consequences, brokenLinks, lags, differences, backup, reported].joined())
+        return Array(
+            [quorum, absences, consequences, brokenLinks, lags, differences, backup, incidents, reported].joined()
+        )
     }
 
     /// Whether there is no telling if the problem is over, because the node that it is about is not heard.
@@ -103,17 +105,21 @@ struct ClusterChecks {
 
     private var leaderless: [Finding] {
         guard picture.hasQuorum == true, picture.isComplete else { return [] }
-        let leaders = picture.leaders
-        return earlierCommits.keys.filter { leaders[$0] == nil }.sorted().map {
+        return picture.leaderlessGroups.map {
             AlarmKind.noLeader.finding(.critical, "group-\($0)", "Group \($0) has no leader and takes no commands.")
         }
     }
 
     private var singleCopy: [Finding] {
         let copies = picture.nodes.filter { !isDown($0) && $0.heartbeat?.hasStorageTrouble != true }
-        guard picture.nodes.count > 1, copies.count == 1 else { return [] }
-        let text = "Only \(Self.list(copies)) still has a sound copy of the data."
-        return [AlarmKind.singleCopy.finding(.critical, "cluster", text)]
+        for (group, members) in picture.groups.sorted(by: { $0.key < $1.key }) where members.count > 1 {
+            let left = copies.filter { copy in members.contains { $0.node == copy.node } }
+            guard left.count == 1 else { continue }
+            let what = group == .cluster ? "the cluster's data" : "group \(group)"
+            let text = "Only \(Self.list(left)) still has a sound copy of \(what)."
+            return [AlarmKind.singleCopy.finding(.critical, "cluster", text)]
+        }
+        return []
     }
 
     private var lags: [Finding] {
@@ -147,6 +153,13 @@ struct ClusterChecks {
             }
         }
         return found
+    }
+
+    private var incidents: [Finding] {
+        let open = picture.nodes.map { Int64($0.heartbeat?.openIncidents ?? 0) }.reduce(0, +)
+        guard open > policy.openIncidents else { return [] }
+        let text = "Open incidents: \(open), above the threshold of \(policy.openIncidents)."
+        return [AlarmKind.incidents.finding(.warning, "engine", text)]
     }
 
     private var backup: [Finding] {

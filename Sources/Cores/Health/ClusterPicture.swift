@@ -15,6 +15,7 @@ package struct ClusterPicture: Hashable, Sendable {
     package let observer: NodeID
     /// By id.
     package var nodes: [Entry] = []
+    var groups: [GroupID: [NodeFacts.Member]] = [:]
 
     package var voters: [Entry] { nodes.filter { $0.member.isVoter } }
 
@@ -27,8 +28,18 @@ package struct ClusterPicture: Hashable, Sendable {
     /// Whether every node that may be running has said lately what it leads.
     var isComplete: Bool { nodes.allSatisfy { $0.heartbeat != nil || $0.liveness.isDown || $0.liveness == .stopped } }
 
-    /// Whether the cluster can do without the observer.
-    var isObserverDispensable: Bool { isMajority { $0.node != observer && $0.heartbeat?.hasStorageTrouble == false } }
+    /// Whether every group in which the observer votes can do without it.
+    var isObserverDispensable: Bool {
+        let sound = nodes.filter { $0.node != observer && $0.heartbeat?.hasStorageTrouble == false }.map { $0.node }
+        return groups.values.allSatisfy { members in
+            let voters = members.filter { $0.isVoter }.map { $0.node }
+            let others = voters.count { sound.contains($0) }
+            return !voters.contains(observer) || others * 2 > voters.count
+        }
+    }
+
+    /// Those of which no replica is left included.
+    var leaderlessGroups: [GroupID] { Set(groups.keys).subtracting(leaders.keys).sorted() }
 
     private func isMajority(_ counts: (Entry) -> Bool) -> Bool {
         let voters = voters

@@ -35,6 +35,8 @@ package struct HealthMonitor: Sendable {
     /// What a tick comes later than this is a pause of this node.
     private static let longestTick: Int64 = 300
     private static let lagLimit: Int64 = 5_000
+    /// Findings about the engine in one heartbeat: enough for the receiver to see a storm.
+    private static let sentFindingsLimit = 50
 
     package private(set) var picture: ClusterPicture
     private var policy = AlarmPolicy()
@@ -87,10 +89,9 @@ package struct HealthMonitor: Sendable {
         if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
         let book = keeper.ownBook ?? shared.book
         let checks = ClusterChecks(picture: picture, policy: policy, earlierCommits: commits.earlier, book: book)
-        // Without a quorum the engine stands still, which needs no alarms of its own.
-        let knowsEngine = facts.backlog != nil && picture.hasQuorum == true
-        var findings = checks.findings + keeper.dispatchers.compactMap { $0.finding }
-        if knowsEngine { findings += engine.findings }
+        // Nobody counts the backlog of a group without a leader.
+        let knowsEngine = facts.backlog != nil && picture.leaderlessGroups.isEmpty
+        let findings = checks.findings + engine.findings + keeper.dispatchers.compactMap { $0.finding }
         let changes = debouncer.changes(for: findings, in: book, policy: policy, now: now) {
             checks.isUndecided($0) || !knowsEngine && ($0.matches("engine") || $0.matches("job-*"))
         }
@@ -114,6 +115,10 @@ package struct HealthMonitor: Sendable {
         own.replicas = facts.replicas
         own.findings =
             NodeChecks(node: node, facts: facts, peers: own.peers, isDiskStalled: watchdog.isStalled).findings
+        own.findings += engine.findings.prefix(Self.sentFindingsLimit)
+        own.openIncidents = Int32(clamping: facts.backlog?.openIncidents ?? 0)
+        picture.groups = facts.groups
+        picture.groups[.cluster] = facts.members
         picture.nodes = facts.members.map { [detector, awake] member in
             ClusterPicture.Entry(
                 member: member,

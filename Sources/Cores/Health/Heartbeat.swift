@@ -50,9 +50,11 @@ package struct Heartbeat: Hashable, Sendable {
     package var channels: [String] = []
     /// Of the newest backup that it knows.
     package var backupAgeSeconds: Int64?
+    /// In the groups that it leads.
+    package var openIncidents: Int32 = 0
     package var peers: [PeerReport] = []
     package var replicas: [ReplicaProgress] = []
-    /// What it finds wrong with itself.
+    /// What it finds wrong with itself, and in the groups that it leads.
     package var findings: [Finding] = []
 
     package init() {}
@@ -72,6 +74,7 @@ extension Heartbeat: BinaryCodable {
         writer.write(supportedLevel)
         writer.write(channels)
         writer.write(backupAgeSeconds)
+        writer.write(openIncidents)
         writer.write(UInt64(peers.count))
         for peer in peers {
             writer.write(peer.node.rawValue)
@@ -95,6 +98,7 @@ extension Heartbeat: BinaryCodable {
         supportedLevel = try reader.unsigned()
         channels = try reader.strings()
         backupAgeSeconds = try reader.optional { try $0.int64() }
+        openIncidents = try reader.int32()
         peers = try reader.list { reader in
             PeerReport(
                 node: NodeID(try reader.unsigned()),

@@ -62,10 +62,6 @@ struct NodeChecks {
 extension NodeFacts.Backlog {
     func findings(_ policy: AlarmPolicy) -> [Finding] {
         var found: [Finding] = []
-        if openIncidents > policy.openIncidents {
-            let text = "Open incidents: \(openIncidents), above the threshold of \(policy.openIncidents)."
-            found.append(AlarmKind.incidents.finding(.warning, "engine", text))
-        }
         if timerDelaySeconds > policy.timerDelaySeconds {
             let text = "Timers are up to \(spoken(seconds: timerDelaySeconds)) late (\(dueTimers) due)."
             found.append(AlarmKind.timersOverdue.finding(.warning, "engine", text))

@@ -51,6 +51,8 @@ package struct NodeFacts: Sendable {
 
     /// This node included, by id; empty for a node that has yet to join.
     package var members: [Member] = []
+    /// The members of every group, whether or not this node has a replica of it.
+    package var groups: [GroupID: [Member]] = [:]
     package var links: [NodeID: Link] = [:]
     package var replicas: [ReplicaProgress] = []
     package var version = ""
@@ -70,7 +72,7 @@ package struct NodeFacts: Sendable {
     package var timeTrouble: String?
     /// Of the newest backup that this node knows; nil where none is expected.
     package var backupAgeSeconds: Int64?
-    /// Nil until it has been counted.
+    /// Of the groups that this node leads; nil until it has been counted.
     package var backlog: Backlog?
 
     package init() {}

@@ -30,6 +30,7 @@ package final class ThalwegNode: Sendable {
         let access = ReplicaAccess(base: base, files: parts.files)
         let backups = configuration.backups.map { BackupService($0, access: access) }
         backups?.start()
+        if let backups { parts.sensors.watch(backups) }
         commands = NodeCommands(groups: base.groups)
         queries = NodeQueries(placed: PlacedQueries(base: base))
         status = NodeStatus(

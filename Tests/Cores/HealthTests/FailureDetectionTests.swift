@@ -139,8 +139,8 @@ import Testing
         "feature-level:node-2": { $0[2].facts.supportedLevel = 0 },
         "channels-differ:node-2": { $0[2].monitor.setPolicy(AlarmPolicy()) },
         "backup-old:cluster": { $0[2].facts.backupAgeSeconds = 27 * 3_600 },
-        "incidents:engine": { $0[1].facts.backlog?.openIncidents = 11 },
-        "timers-overdue:engine": { $0[1].facts.backlog?.timerDelaySeconds = 61 },
+        "incidents:engine": { for node in [2, 3] { $0[node].facts.backlog?.openIncidents = 6 } },
+        "timers-overdue:engine": { $0[2].facts.backlog?.timerDelaySeconds = 61 },
         "file-damage:node-2 file-damage:node-3 single-copy:cluster": {
             for node in [2, 3] { $0[node].facts.fileDamage = "a page is wrong" }
         },
@@ -157,6 +157,18 @@ import Testing
         world.run(seconds: 4_000, tick: 50_000)
 
         #expect(world.open.joined(separator: " ") == alarms)
+    }
+
+    @Test func `a group on other nodes is watched, and its last healthy majority is not given up`() {
+        let world = HealthWorld(sites: Array(repeating: nil, count: 5))
+        for node in 1...5 { world[node].facts.groups[1] = Array(world[node].facts.members.suffix(3)) }
+
+        world[4].condition = .crashed
+        world[5].facts.openWrites = [1: 7]
+        world.run(seconds: 10)
+
+        #expect(world.open.contains("no-leader:group-1") && world[5].mayLead)
+        #expect(world.book["single-copy:cluster"]?.finding.summary == "Only node 3 still has a sound copy of group 1.")
     }
 
     @Test func `a majority in which nobody leads is told`() {

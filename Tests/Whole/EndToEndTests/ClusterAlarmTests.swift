@@ -50,6 +50,31 @@ struct ClusterAlarmTests {
         }
     }
 
+    @Test func `backups that keep failing and a lost site raise their alarms`() async throws {
+        try await TestCluster.with { cluster in
+            let file = "\(cluster.folder)/alarms.json"
+            try Files.write(#"{"backupAgeSeconds":1}"#.utf8, to: file)
+            let backups = ["--backup-dir", "\(cluster.folder)/not-mounted", "--backup-every", "1h"]
+            for node in 1...3 {
+                let options = ["--alarms", file, "--site"] + (node == 1 ? ["east"] + backups : ["west"])
+                try await onOwnThread { try cluster[node].launch(options) }
+            }
+            _ = try await eventually("the sites", within: .seconds(60)) {
+                let nodes = try await cluster[1].call(.get("/thalweg/v1/nodes")).items
+                let running = nodes.filter { $0.text("state") == "up" }
+                return running.map { $0.text("site") } == ["east", "west", "west"] ? true : nil
+            }
+
+            for node in [2, 3] { try await cluster[node].kill() }
+
+            for id in ["backup-old:cluster", "site-lost:site-west"] {
+                _ = try await eventually(id, within: .seconds(90)) {
+                    try await cluster[1].call(.get("/thalweg/v1/alarms")).items.first { $0.text("id") == id }
+                }
+            }
+        }
+    }
+
     @Test func `stops and silence are told apart, and the last node alarms without a quorum`() async throws {
         try await TestCluster.with { cluster in
             let receivers = try await AlarmReceivers(in: cluster.folder)

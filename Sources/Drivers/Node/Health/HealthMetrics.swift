@@ -34,7 +34,7 @@ struct HealthMetrics {
             sample(peer.roundTripMicroseconds.map { Double($0) / 1e6 }, ["peer": "\(peer.node)"])
         }
         family("thalweg_leader_changes_total", "How often this node saw another node take the lead.")
-        for runner in health.groups.all {
+        for runner in health.groups.served {
             sample(runner.vitals.leaderChanges.load(ordering: .relaxed), ["group": "\(runner.group)"])
         }
         family("thalweg_disk_stall_seconds", "How long the oldest open write to the log has taken so far.")

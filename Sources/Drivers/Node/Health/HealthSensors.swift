@@ -1,6 +1,7 @@
 import ClusterCertificates
 import ClusterTransport
 import Dispatch
+import Gateway
 import Health
 import Identifiers
 import Logging
@@ -24,6 +25,7 @@ final class HealthSensors: Sendable {
     private let certificates: String?
     private let measured = Mutex(NodeFacts())
     private let expiry = Mutex<Int64?>(nil)
+    private let backups = Mutex<(service: BackupService, since: WallTime)?>(nil)
     private let signal = StopSignal()
 
     init(_ base: NodeBase, files: GroupFiles, timeWatch: TimeWatch, certificates: String?) {
@@ -37,6 +39,16 @@ final class HealthSensors: Sendable {
     func start() { startThread("health-sensors") { [self] in run() } }
 
     func stop() { signal.stop() }
+
+    /// From now on this node is expected to have recent backups, if it has a schedule for them.
+    func watch(_ service: BackupService) { backups.withLock { $0 = (service, base.clock.now) } }
+
+    private var backupAgeSeconds: Int64? {
+        guard let (service, since) = backups.withLock({ $0 }) else { return nil }
+        let status = service.status
+        guard status.interval != nil else { return nil }
+        return (base.clock.now - (status.backups.last?.time ?? since)) / 1_000
+    }
 
     /// When the certificates in use stop working, in seconds since 1970.
     var certificateExpiry: Int64? { expiry.withLock { $0 } }
@@ -54,15 +66,22 @@ final class HealthSensors: Sendable {
     var facts: NodeFacts {
         var facts = measured.withLock { $0 }
         let (members, level) = base.groups.cluster.view.withLock { ($0.membership.configuration, $0.supportedLevel) }
-        facts.members = members.allMembers.sorted().map {
-            NodeFacts.Member(node: $0, isVoter: members.allVoters.contains($0))
+        let labels = base.link?.sites.labels ?? [:]
+        func list(_ members: ClusterConfiguration) -> [NodeFacts.Member] {
+            let voters = members.allVoters
+            return members.allMembers.sorted().map {
+                NodeFacts.Member(node: $0, isVoter: voters.contains($0), site: labels[$0]?.site)
+            }
         }
+        facts.members = list(members)
+        for runner in base.groups.instances { facts.groups[runner.group] = list(runner.sight.members) }
+        facts.backupAgeSeconds = backupAgeSeconds
         facts.version = base.configuration.version
         facts.supportedLevel = UInt64(level.rawValue)
         facts.certificateSecondsLeft = certificateExpiry.map { $0 - NodeClock.wall.rawValue / 1_000 }
         facts.fileDamage = base.damages.trouble
         facts.timeTrouble = timeWatch.trouble
-        for runner in base.groups.all { Self.add(runner, to: &facts) }
+        for runner in base.groups.hosted { Self.add(runner, to: &facts) }
         return facts
     }
 
@@ -74,7 +93,8 @@ final class HealthSensors: Sendable {
         replica.commitIndex = view.commitIndex
         replica.appliedIndex = view.readableIndex
         replica.commands = view.statistics.commands
-        facts.replicas.append(replica)
+        // A replica that is arriving or leaving is behind without anything being wrong.
+        if view.isLeader || !runner.isElsewhere { facts.replicas.append(replica) }
         let mark = runner.vitals.writeMark.load(ordering: .relaxed)
         if !mark.isMultiple(of: 2) { facts.openWrites[runner.group] = mark }
         if view.trouble != nil { facts.isRefusingCommands = true }
@@ -110,14 +130,17 @@ final class HealthSensors: Sendable {
     private func run() {
         let clock = NodeClock()
         var nextCount = clock.now + 1_000
+        var counted: [GroupID] = []
         repeat {
             let disk = base.folder.space()
             let memory = ProcessFigures.residentBytes.map { (resident: $0, limit: ProcessFigures.memoryLimitBytes) }
             measured.withLock { ($0.disk, $0.memory) = (disk, memory) }
             let start = clock.now
-            guard start >= nextCount else { continue }
+            let led = base.groups.views.filter { $0.view.isLeader && $0.group != .cluster }.map { $0.group }
+            guard start >= nextCount || led != counted else { continue }
+            counted = led
             do {
-                let backlog = try countBacklog()
+                let backlog = try countBacklog(of: led)
                 measured.withLock { $0.backlog = backlog }
             } catch {
                 // Damage is the scan's to report; a state that was just replaced is counted next time.
@@ -129,12 +152,13 @@ final class HealthSensors: Sendable {
         } while signal.rest(seconds: 1)
     }
 
-    private func countBacklog() throws -> NodeFacts.Backlog {
+    /// Each group is counted by its leader: once, and in a state that is not behind.
+    private func countBacklog(of groups: [GroupID]) throws -> NodeFacts.Backlog {
         var backlog = NodeFacts.Backlog()
         var inWork: Set<String> = []
         let now = GroupTime(by: base.clock.now)
         func age(_ time: GroupTime) -> Int64 { now.rawValue / 1_000 - time.rawValue / 1_000 }
-        for (group, source) in files.all where group != .cluster {
+        for (group, source) in files.all where groups.contains(group) {
             let file = source.folder.file(of: source.generation)
             let work = try WaitingWork(in: file, now: now) { [signal] in !signal.isStopping }
             backlog.openIncidents += work.openIncidents
