@@ -12,6 +12,8 @@ struct NodeGroups: Sendable {
     /// is a desk that passes requests on, and has no thread.
     let possible: [GroupRunner]
     let placement: KnownPlacement
+    /// Nil for a node that is alone.
+    let sites: SiteDirectory?
 
     /// - Parameter link: nil for a node that is alone.
     init(_ placement: KnownPlacement, node: NodeID, link: ClusterLink?, clock: NodeClock, logger: Logger) {
@@ -20,6 +22,7 @@ struct NodeGroups: Sendable {
         }
         cluster = possible[Int(EngineGroups.cluster.rawValue)]
         self.placement = placement
+        sites = link?.sites
     }
 
     /// The cluster's groups, on this node or not, in the order of their numbers, which begin with 0 and leave none out.

@@ -78,6 +78,47 @@ import Testing
         }
     }
 
+    @Test func `groups spread over sites, and a node that lacks one backs up all of them`() async throws {
+        try await TestCluster.with(founders: 4, spares: 2) { cluster in
+            let options = try cluster[1].backupOptions() + ["--site", "north"]
+            try await onOwnThread { try cluster[1].launch(options) }
+            for (node, site) in zip(2..., ["north", "south", "third"]) { try await Self.launch(cluster, node, site) }
+            try await Self.deploy(at: cluster[1])
+            try await cluster[1].insist(.post("/thalweg/v1/cluster/placement/groups", #"{"total":2}"#))
+            try await Self.until("one replica of each group per site", at: cluster[1]) { members in
+                members.map { $0["votesIn"].arrayValue?.count } == [1, 1, 2, 2]
+            }
+            try await cluster[1].insist(
+                .post("/thalweg/v1/cluster/placement/drain", #"{"nodeId":1,"isDraining":true}"#)
+            )
+            try await Self.until("a drained node", at: cluster[1]) { $0[0]["votesIn"].arrayValue?.isEmpty == true }
+            var keys = try await cluster[1].createTasks(10)
+
+            _ = try await eventually("a backup", within: .seconds(90)) { try? await cluster[1].backUp() }
+            keys.formUnion(try await cluster[1].createTasks(10))
+            try await cluster[1].untilArchived()
+            for node in 1...4 { try await cluster[node].burnDown() }
+
+            let founder = [
+                "--new-ca", "\(cluster.folder)/ca", "--certs", "\(cluster.folder)/new-certs", "--address",
+                "127.0.0.1:\(try FreePorts.find(1)[0])",
+            ]
+            Files.removeTree("\(cluster.folder)/ca")
+            for options in [[], founder] {
+                try await cluster[5].restore(from: cluster[1].backups, options)
+                #expect(try await cluster[5].instanceKeys() == keys)
+                _ = try await cluster[5].createTasks(4)
+                try await cluster[5].finishAll()
+            }
+            // The new node 1 is not drained as the old one was, and the groups grow onto a node that joins.
+            try await cluster[5].report(["cluster", "join", "--voter"] + Self.newcomer(cluster, 6))
+            try await Self.launch(cluster, 6, "east")
+            try await Self.until("both groups on both nodes", at: cluster[5]) { members in
+                members.map { $0["votesIn"].arrayValue?.count } == [2, 2]
+            }
+        }
+    }
+
     @Test func `the third vote hands the lead back, and remembers the site of a lost node`() async throws {
         try await TestCluster.with { cluster in
             for (node, site, priority) in [(1, "north", 100), (2, "south", 50), (3, "third", 0)] {
@@ -99,7 +140,7 @@ import Testing
     }
 
     @Test func `a standby site takes over from its best survivor, and loses only what none has`() async throws {
-        try await TestCluster.with(groups: 2, founders: 1, spares: 3) { cluster in
+        try await TestCluster.with(founders: 1, spares: 3) { cluster in
             try await Self.launch(cluster, 1, "main")
             try await Self.deploy(at: cluster[1])
             for node in 2...3 {

@@ -27,6 +27,8 @@ package struct PlacementSurvey: Sendable {
     /// Those of group 0, learners included.
     package var members: [NodeID]
     package var directory: GroupDirectory
+    /// Of the nodes that have one. The replicas of a group are spread over them.
+    package var sites: [NodeID: String] = [:]
 
     package init(_ table: PlacementTable, members: [NodeID], directory: GroupDirectory) {
         self.table = table
@@ -110,7 +112,7 @@ package struct PlacementSurvey: Sendable {
     private func nextMove() -> (GroupID, [NodeID])? {
         let planner = PlacementPlanner(replicationFactor: table.replicationFactor)
         let nodes = members.map { node in
-            var planned = PlacementPlanner.Node(node, isStaying: isStaying(node))
+            var planned = PlacementPlanner.Node(node, site: sites[node] ?? "", isStaying: isStaying(node))
             planned.takesReplicas = takesReplicas(node)
             return planned
         }

@@ -38,20 +38,28 @@ struct ReplicaAccess: Sendable {
         from nodes: [NodeID]
     ) async throws -> (node: NodeID, excerpt: ReplicaExcerpt) {
         var reasons: [String] = []
+        var unconfirmed: (node: NodeID, excerpt: ReplicaExcerpt)?
         for node in nodes {
             do {
-                guard node != base.node, let link = base.link else { return (node, try await answer(request, group)) }
-                let payload = ForwardedRequest.excerptWanted(group: group, request).encoded()
-                let answer = try await link.request(payload, to: node, timeout: .seconds(30))
-                return (node, try ReplicaExcerpt(decoding: answer))
+                let excerpt = try await ask(node, request, group)
+                // A replica that has just been moved away hears of no leader, while the others do. Group 0 never moves.
+                if excerpt.isConfirmed || !request.confirms || group == .cluster { return (node, excerpt) }
+                unconfirmed = unconfirmed ?? (node, excerpt)
             } catch {
                 reasons.append("node \(node): \(error)")
             }
         }
+        if let unconfirmed { return unconfirmed }
         throw NodeFailure(
             "Expected a node with a sound replica of group \(group), but found none "
                 + "(\(reasons.joined(separator: "; "))); see 'thalweg cluster status'"
         )
+    }
+
+    private func ask(_ node: NodeID, _ request: ExcerptRequest, _ group: GroupID) async throws -> ReplicaExcerpt {
+        guard node != base.node, let link = base.link else { return try await answer(request, group) }
+        let payload = ForwardedRequest.excerptWanted(group: group, request).encoded()
+        return try ReplicaExcerpt(decoding: await link.request(payload, to: node, timeout: .seconds(30)))
     }
 
     /// Answers another node.
@@ -61,7 +69,7 @@ struct ReplicaAccess: Sendable {
     }
 
     private func answer(_ request: ExcerptRequest, _ group: GroupID) async throws -> ReplicaExcerpt {
-        guard let runner = base.groups[group] else { throw NodeFailure("it does not host the group") }
+        guard let runner = base.groups[group], runner.isHosted else { throw NodeFailure("it does not host the group") }
         let isConfirmed = request.confirms ? try await catchUp(runner) : false
         let view = runner.view.withLock { $0 }
         guard view.damage == nil, view.block == nil, !view.isSplit else { throw NodeFailure("its state is in doubt") }

@@ -131,6 +131,19 @@ final class RestoredGroup {
         try state.checkpointIfNeeded()
     }
 
+    /// Forgets what the placement table says about the old nodes, whose ids new ones may have. Its counts stay, since
+    /// they decide which group has the receipt of an idempotency key.
+    private func placeAllGroups(on nodes: [NodeID]) throws {
+        guard var layout = try state.clusterLayout() else { return }
+        let old = try PlacementTable(version: layout.version, counts: layout.counts, content: layout.content)
+        var table = PlacementTable(voters: old.rows.map { _ in nodes })
+        (table.counts, table.replicationFactor, table.replaceAfter) = (
+            old.counts, old.replicationFactor, old.replaceAfter
+        )
+        layout.content = table.content
+        try state.rows(ClusterLayoutRecord.self).put(layout)
+    }
+
     /// Starts the group's new incarnation: new members, new keys, and a log that begins where the state ends.
     func refound(with members: Membership, in log: any DurableLog) throws {
         guard let counter = KeyJump.counter(after: position.keyCounter, now: NodeClock.wall) else {
@@ -139,6 +152,7 @@ final class RestoredGroup {
         position.keyCounter = counter
         try state.begin()
         try state.setMembership(members.encoded())
+        if group == .cluster { try placeAllGroups(on: members.configuration.voters) }
         state.requestDurableCommit()
         try save()
         let (index, term) = (position.appliedIndex, position.appliedTerm)

@@ -13,7 +13,9 @@ extension NodeGroups {
     var survey: PlacementSurvey? {
         guard let table = placement.table else { return nil }
         let directory = placement.directory.withLock { $0 }
-        return PlacementSurvey(table, members: membership.configuration.allMembers, directory: directory)
+        var survey = PlacementSurvey(table, members: membership.configuration.allMembers, directory: directory)
+        survey.sites = sites?.labels.compactMapValues(\.site) ?? [:]
+        return survey
     }
 
     /// A first table, which has every group where it is; nil while that is not known.

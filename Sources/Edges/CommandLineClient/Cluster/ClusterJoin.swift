@@ -88,7 +88,7 @@ extension CommonOptions {
         }
         for node in wish.replaces.compactMap({ NodeArgument(String($0)) }) {
             let isMember = lost.contains { $0.node == node.number }
-            if isMember { try await session.connection.send(.removeMember(node)) }
+            if isMember { try await session.remove(node) }
             if !session.isJSON { Console.note("node \(node) is \(isMember ? "removed" : "not a member")") }
         }
         members.removeAll { wish.replaces.contains($0.node) }

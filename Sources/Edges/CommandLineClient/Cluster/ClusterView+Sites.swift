@@ -2,14 +2,14 @@
 extension ClusterView {
     /// A line for each site, with what its loss would mean; none if no member names its site.
     var siteLines: [String] {
-        let voters = members.filter(\.hasVote)
+        func votes(_ node: Member) -> [Int] { node.roles.filter { $0.role == "voter" }.map(\.group) + node.placedVotes }
         let sites = Dictionary(grouping: members.filter { !$0.site.isEmpty }, by: \.site)
         return sites.sorted { $0.key < $1.key }.map { site, nodes in
-            let groups = Set(nodes.flatMap { $0.roles.map(\.group) })
-            let electorates = groups.map { group in voters.filter { $0.roles.contains { $0 == (group, "voter") } } }
-            let isVital = electorates.contains { all in all.count { $0.site == site } * 2 >= max(1, all.count) }
+            let groups = Set(nodes.flatMap(votes))
+            let electorates = groups.map { group in members.filter { votes($0).contains(group) } }
+            let isVital = electorates.contains { all in all.count { $0.site == site } * 2 >= all.count }
             let meaning =
-                if !nodes.contains(where: \.hasVote) {
+                if groups.isEmpty {
                     "standby without a vote"
                 } else {
                     isVital ? "no majority without it" : "the other sites are a majority"

@@ -9,6 +9,8 @@ struct ClusterView: Equatable, Sendable {
         let role: String
         /// Empty if it has none.
         let site: String
+        /// The groups in which the placement table has given it a vote.
+        let placedVotes: [Int]
         let isConnected: Bool
         let leads: [Int]
         /// Entries by group; of the node that was asked, and of all where it leads; else empty.
@@ -33,6 +35,7 @@ struct ClusterView: Equatable, Sendable {
             address = TerminalText.sanitized(value.text("address"))
             role = TerminalText.sanitized(value.text("role"))
             site = TerminalText.sanitized(value.text("site"))
+            placedVotes = (value.member("votesIn")?.arrayValue ?? []).compactMap(\.integerValue)
             isConnected = value.member("isConnected")?.boolValue ?? false
             leads = (value.member("leads")?.arrayValue ?? []).compactMap(\.integerValue)
             lag = (value.member("lag")?.arrayValue ?? []).compactMap { item in
@@ -49,6 +52,7 @@ struct ClusterView: Equatable, Sendable {
         static func == (left: Member, right: Member) -> Bool {
             left.node == right.node && left.address == right.address && left.role == right.role
                 && left.isConnected == right.isConnected && left.leads == right.leads && left.site == right.site
+                && left.placedVotes == right.placedVotes
                 && left.lag.elementsEqual(right.lag, by: { $0 == $1 })
                 && left.clockOffsetMilliseconds == right.clockOffsetMilliseconds
                 && left.roles.elementsEqual(right.roles, by: { $0 == $1 })

@@ -81,6 +81,12 @@ enum AdministrationRoutes {
             writer.member("nodeId", member.node)
             writer.member("address", member.address)
             writer.member("role", member.role)
+            if let replicas = member.replicas {
+                writer.key("votesIn")
+                writer.beginArray()
+                for group in replicas.keys.sorted() where replicas[group] == "voter" { writer.int(group.rawValue) }
+                writer.endArray()
+            }
             if let site = member.site { writer.member("site", site) }
             if let priority = member.electionPriority { writer.member("electionPriority", priority) }
             writer.key("groups")
