@@ -156,7 +156,8 @@ struct ClusterChecks {
     }
 
     private var incidents: [Finding] {
-        let open = picture.nodes.map { Int64($0.heartbeat?.openIncidents ?? 0) }.reduce(0, +)
+        var open: Int64 = 0
+        for heartbeat in picture.nodes.compactMap({ $0.heartbeat }) { open += Int64(heartbeat.openIncidents) }
         guard open > policy.openIncidents else { return [] }
         let text = "Open incidents: \(open), above the threshold of \(policy.openIncidents)."
         return [AlarmKind.incidents.finding(.warning, "engine", text)]
