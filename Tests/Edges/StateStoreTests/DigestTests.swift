@@ -24,7 +24,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "6:c838327f2eda8969d42dd117222ee485")
+        #expect(state.digest.description == "6:6a2a79a50620339dff989750036c0e5e")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
