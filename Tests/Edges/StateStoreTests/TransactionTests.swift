@@ -145,13 +145,13 @@ import Testing
                 try state.begin()
                 try state.insert(Sample.variable(Int64(index), instance: 1, name: "variable-\(index)"))
                 try state.commit(Sample.position(index))
-                largest = max(largest, state.walBytes)
+                // Until the first checkpoint the log holds the new schema, which grows with every table.
+                if checkpoints > 0 { largest = max(largest, state.walBytes) }
                 if try state.checkpointIfNeeded() { checkpoints += 1 }
             }
 
             #expect(checkpoints > 1)
-            // Making the tables takes more than all that follows.
-            #expect(largest < 448 << 10)
+            #expect(largest < 128 << 10)
         }
     }
 
