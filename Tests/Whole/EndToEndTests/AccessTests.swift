@@ -52,6 +52,18 @@ import Testing
                 environment: ["THALWEG_CERT_FILE": "\(client)/node.pem", "THALWEG_KEY_FILE": "\(client)/node.key"]
             )
             #expect(deployed.ending == .exited(0), "\(deployed)")
+        }
+    }
+
+    @Test func `a client that never begins its handshake does not hold up a shutdown`() async throws {
+        try await TestServer.with { server in
+            let own = try await Self.issue("server", in: server.folder)
+            try await onOwnThread { try server.launch(Self.tls(own)) }
+            let silent = try HTTPConnection(HTTPAddress(port: server.port), timeoutSeconds: 60)
+            defer { withExtendedLifetime(silent) {} }
+            // Connections are accepted in order.
+            #expect(try await Self.status("https://127.0.0.1:\(server.port)", ["--cacert", "\(own)/ca.pem"]) == 200)
+
             #expect(try await server.stop() == .exited(0))
         }
     }

@@ -343,6 +343,11 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// Closes the connection once the client has taken all responses.
     private func closeWhenWritten(_ context: ChannelHandlerContext) {
         self.incoming = nil
+        // Nothing has been answered, and TLS may hold every write back for a handshake that never comes.
+        guard self.number > 0 else {
+            self.phase = .closing
+            return context.close(promise: nil)
+        }
         // Nothing but a mark behind what is on its way.
         self.writeLast(.body(.byteBuffer(ByteBuffer())), context)
     }
