@@ -59,8 +59,11 @@ import Testing
         try await TestServer.with { server in
             let own = try await Self.issue("server", in: server.folder)
             try await onOwnThread { try server.launch(Self.tls(own)) }
-            let silent = try HTTPConnection(HTTPAddress(port: server.port), timeoutSeconds: 60)
-            defer { withExtendedLifetime(silent) {} }
+            let script = "exec 3<>/dev/tcp/127.0.0.1/\(server.port) && echo open && exec cat <&3"
+            let output = "\(server.folder)/silent"
+            let silent = try ChildProcess(["/bin/bash", "-c", script], output: .file(output), errors: output)
+            defer { silent.kill() }
+            _ = try await eventually("a connection") { Files.text(output)?.contains("open") == true ? true : nil }
             // Connections are accepted in order.
             #expect(try await Self.status("https://127.0.0.1:\(server.port)", ["--cacert", "\(own)/ca.pem"]) == 200)
 
