@@ -16,7 +16,7 @@ faults:
   - {fault: add-groups, total: 4, after: 2s}
 expectations:
   recovery: {max: 2s}
-  availability: 0.8  # the load is so light that some tenths of a second have no command at all
+  availability: 0.9
   finishAll: 90s
 short:
   duration: 8s

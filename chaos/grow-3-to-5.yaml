@@ -17,7 +17,7 @@ faults:
   - {fault: join, target: node 5, after: 3s}
 expectations:
   recovery: {max: 2s}
-  availability: 0.8  # the load is so light that some tenths of a second have no command at all
+  availability: 0.9
   finishAll: 90s
 short:
   duration: 8s

@@ -16,7 +16,7 @@ faults:
   - {fault: lose, target: node 2, after: 2s, lasting: 5s}
 expectations:
   recovery: {max: 2s}
-  availability: 0.8  # the load is so light that some tenths of a second have no command at all
+  availability: 0.9
   finishAll: 90s
 short:
   duration: 8s
