@@ -36,14 +36,15 @@ struct HungDiskTests {
             // A second after which it gives up, and what a busy machine adds; the disk takes ten.
             #expect(took < .seconds(5), "\(took)")
             #expect(control.heldLogSyncs > 0)
-            // Group 0 has nothing to write, so nothing of it hangs.
             _ = try await eventually("another leader of the group that writes", within: .seconds(20)) {
                 let leader = try await self.leaders(cluster, 2).last
                 return leader == 2 || leader == 3 ? true : nil
             }
             _ = try await cluster[2].create("timer", variables: #"{"delay":"PT1H"}"#)
-            let ready = try await cluster[2].send(.get("/thalweg/v1/ready"))
-            #expect(ready.status == 200, "\(ready)")
+            // Group 0 changes its leader later: when it has an alarm to write, or the watchdog takes the lead away.
+            _ = try await eventually("node 2 to be ready while the disk still hangs", within: .seconds(30)) {
+                try await cluster[2].send(.get("/thalweg/v1/ready")).status == 200 ? true : nil
+            }
             _ = try await eventually("an alarm about the disk", within: .seconds(60)) {
                 let history = try await cluster[2].call(.get("/thalweg/v1/alarms/history")).items
                 return history.first { $0.text("subject") == "disk-stalled:node-1" }

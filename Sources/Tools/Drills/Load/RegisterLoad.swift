@@ -14,6 +14,7 @@ struct RegisterLoad: Sendable {
     let ledger: Ledger
     let recorder: RegisterRecorder
     let isClosing: Latch
+    let isOver: Latch
     /// When set, one read gets an answer that is too old: shows that the checker would see it.
     let plant: StaleReadPlant?
 
@@ -25,7 +26,7 @@ struct RegisterLoad: Sendable {
         var node = client
         var connection = self.connection(node)
         var number: Int64 = 0
-        while !self.isClosing.value {
+        while self.goesOn {
             let register = Int(random.next() % UInt64(max(1, self.registers)))
             number += 1
             let isWrite = random.next() % 2 == 0
@@ -46,6 +47,9 @@ struct RegisterLoad: Sendable {
             MonotonicClock.sleep(seconds: self.pause * (0.5 + random.fraction()))
         }
     }
+
+    /// On a slow machine the load may end before a value was overwritten, so clients go on until the read is planted.
+    private var goesOn: Bool { !self.isClosing.value || self.plant?.isPending == true && !self.isOver.value }
 
     private func connection(_ node: Int) -> HTTPConnection {
         HTTPConnection(self.addresses[node], timeoutSeconds: 3)
@@ -135,23 +139,26 @@ struct RegisterLoad: Sendable {
 /// Answers one read from an old value: from one that had been overwritten before the read began.
 final class StaleReadPlant: Sendable {
     private struct State {
-        /// By register: values whose writes were acknowledged, with the end of the write.
-        var written: [Int: [(value: Int64, ended: Int64)]] = [:]
+        /// By register: the writes that were acknowledged.
+        var written: [Int: [(value: Int64, began: Int64, ended: Int64)]] = [:]
         var isDone = false
     }
 
     private let state = Mutex(State())
 
+    var isPending: Bool { self.state.withLock { !$0.isDone } }
+
     func operation(insteadOf operation: RegisterOperation) -> RegisterOperation {
         self.state.withLock { state in
-            guard operation.outcome == .ok else { return operation }
+            guard operation.outcome == .ok, !state.isDone else { return operation }
             switch operation.kind {
             case .write(let value):
-                state.written[operation.register, default: []].append((value, operation.ended))
+                state.written[operation.register, default: []].append((value, operation.began, operation.ended))
                 return operation
-            case .read(let value):
+            case .read:
                 let earlier = (state.written[operation.register] ?? []).filter { $0.ended < operation.began }
-                guard !state.isDone, earlier.count >= 8, let old = earlier.first, old.value != value else {
+                // Writes that overlap may take effect in either order.
+                guard let old = earlier.first, earlier.contains(where: { $0.began > old.ended }) else {
                     return operation
                 }
                 state.isDone = true

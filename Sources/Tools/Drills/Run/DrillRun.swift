@@ -19,6 +19,9 @@ final class DrillRun: Sendable {
     private var cluster: DrillCluster { self.stage.cluster }
     /// Longest time that faults may go on behind the planned end of the load, in seconds.
     private static let overtime = 3_600.0
+    /// A drill with fewer acknowledged commands proves little, so its load goes on for up to `catchUpTime` seconds.
+    private static let fewestCommands = 60
+    private static let catchUpTime = 30.0
 
     private init(_ stage: DrillStage, narrator: any DrillNarrator) {
         self.stage = stage
@@ -132,8 +135,9 @@ final class DrillRun: Sendable {
             let isDone = schedule.isOver(seconds: 0.25)
             self.narrator.tell(.standing(self.standing))
             if isDone {
-                if self.stopwatch.seconds >= end { break }
-                MonotonicClock.sleep(seconds: min(0.25, max(0, end - self.stopwatch.seconds)))
+                let due = self.hasDoneLittle ? end + Self.catchUpTime : end
+                if self.stopwatch.seconds >= due { break }
+                MonotonicClock.sleep(seconds: min(0.25, max(0, due - self.stopwatch.seconds)))
             } else if self.stopwatch.seconds > end + Self.overtime {
                 self.say("the faults take too long and are broken off")
                 Interruption.signal.set()
@@ -146,6 +150,10 @@ final class DrillRun: Sendable {
         return schedule
     }
 
+    private var hasDoneLittle: Bool {
+        !self.scenario.load.instancesPerSecond.isEmpty && self.ledger.acknowledgedCount < Self.fewestCommands
+    }
+
     private func startRegisters(_ instance: String, _ clients: ThreadGroup) {
         let load = RegisterLoad(
             instance: instance,
@@ -156,6 +164,7 @@ final class DrillRun: Sendable {
             ledger: self.ledger,
             recorder: self.recorder,
             isClosing: self.isClosing,
+            isOver: self.isOver,
             plant: self.stage.options.plantsStaleRead ? StaleReadPlant() : nil
         )
         for client in 0..<(self.cluster.count * self.scenario.load.registerClientsPerNode) {
