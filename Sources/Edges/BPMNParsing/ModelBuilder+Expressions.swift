@@ -43,7 +43,14 @@ extension ModelBuilder {
 
     private mutating func checkFEEL(_ source: String, named name: String, at node: Int, position: XMLPosition?) {
         do throws(FEELSyntaxError) {
-            _ = try FEELExpression(source)
+            guard try FEELExpression(source).variableNames.contains("camunda"), Self.namesSecret(source) else { return }
+            self.report(
+                .unsupportedElement,
+                at: node,
+                position: position,
+                "Expected no 'camunda.secrets' in '\(name)': secrets are not supported.",
+                advice: "Have the worker read the secret."
+            )
         } catch {
             // The equals sign belongs to the text, but not to the expression.
             let column = error.line == 1 ? error.column + 1 : error.column
@@ -65,9 +72,16 @@ extension ModelBuilder {
         }
     }
 
-    /// An expression of a process's start event is evaluated when there are no variables yet.
+    private static func namesSecret(_ source: String) -> Bool {
+        let words = source.split { !$0.isLetter && !$0.isNumber }
+        return zip(words, words.dropFirst()).contains { $0 == "camunda" && $1 == "secrets" }
+    }
+
+    /// An expression of a process's start event is evaluated when there are no variables yet but the cluster's.
     mutating func checkReadsNoVariables(_ expression: ModelExpression?, at node: Int) {
-        guard case .feel(let source)? = expression, let name = Self.variables(of: source).first else { return }
+        guard case .feel(let source)? = expression,
+            let name = Self.variables(of: source).first(where: { $0 != "camunda" })
+        else { return }
         self.report(
             .startEventVariables,
             at: node,

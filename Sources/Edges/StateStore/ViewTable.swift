@@ -175,6 +175,7 @@ extension ViewTable {
         ]) {
             "(\($0.own).startedKey IS NOT NULL)"
         },
+        "clusterVariable.scope": .computed { "CASE WHEN \($0.own).tenantId IS NULL THEN 'GLOBAL' ELSE 'TENANT' END" },
         "fileContent.content": .computed {
             "(SELECT hex(content) FROM resource WHERE resource.resourceKey = \($0.own).resourceKey)"
         },

@@ -24,7 +24,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "6:6a2a79a50620339dff989750036c0e5e")
+        #expect(state.digest.description == "6:d5a6a169a00c6dee776f442c2731ca11")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
@@ -348,6 +348,9 @@ private func fillForModels(_ state: SQLiteState) throws {
     try state.insert(ResourceRecord(key: Sample.key(3), name: "order.bpmn", content: [0, 1, 255]))
     try state.insert(Sample.startSubscription(4))
     try state.insert(FileVersionRecord(key: Sample.key(3), resourceID: "robot", version: 1))
+    try state.insert(ClusterVariableRecord(name: "host", value: Array("1".utf8), metadata: Array("{}".utf8)))
+    try state.insert(GlobalListenerRecord(listenerID: "audit", jobType: "audit", eventTypes: ["all"]))
+    try state.insert(EngineOptionsRecord(hasUniqueBusinessIDs: true))
     try state.insert(EventPartRecord(key: Sample.key(130), elementInstanceKey: Sample.key(101), elementID: "both"))
     try state.insert(RuntimeInstructionRecord(processInstanceKey: Sample.key(100), elementIDs: ["pay"]))
     try state.insert(SuspensionRecord(processInstanceKey: Sample.key(100), requestedKey: Sample.key(100)))

@@ -8,7 +8,14 @@ import StateMachine
 
 /// One of every command.
 extension CodingSamples {
+    static let settings: [ClusterSetting] = [
+        .variable(ClusterVariableRecord(name: text, tenantID: "t", value: [0x31], metadata: [0x7B, 0x7D])),
+        .listener(GlobalListenerRecord(listenerID: "audit", jobType: text, eventTypes: ["all"])),
+        .options(EngineOptionsRecord(hasUniqueBusinessIDs: true)),
+    ]
+
     static let commands: [Command] = [
+        .changeSetting(.delete, settings[0]), .changeSetting(.update, settings[1]),
         .assignBusinessID(text, to: key), .suspendInstance(key, includesCalled: true, keepsSignals: true),
         Command(ChangeAlarms(alarmChanges, at: 5)),
         Command(Command.ResolveIncident(key: other), by: Requester(subject: "ada", tenantID: "t")),
@@ -97,6 +104,7 @@ extension CodingSamples {
 
     static let internalCommands: [InternalCommand] = [
         .receive(.files([file], resources: [resource]), sourceGroup: 0, sequence: 1),
+        .receive(.setting(SettingChanged(settings[2])), sourceGroup: 0, sequence: 3),
         .receive(.deletion(key, at: 7), sourceGroup: 1, sequence: 2),
         .receive(.subscription(subscription, isNew: true), sourceGroup: 2, sequence: 1),
         .receive(.subscriptionEnded(key), sourceGroup: 2, sequence: 2),

@@ -586,6 +586,8 @@ enum CodingSamples {
         ("instructionsRemoved", InstructionsRemoved(key)), ("suspensionNoted", SuspensionNoted(suspension)),
         ("suspensionChanged", SuspensionChanged(suspension)), ("suspensionRemoved", SuspensionRemoved(key)),
         ("signalKept", SignalKept(signal)), ("businessIDAssigned", BusinessIDAssigned(key: key, businessID: text)),
+        ("variableSet", SettingChanged(settings[0])), ("listenerRemoved", SettingChanged(settings[1], isRemoved: true)),
+        ("optionsSet", SettingChanged(settings[2])),
     ]
 
     static let batchItem = BatchItem(key, processInstanceKey: other, rootInstanceKey: key)

@@ -30,6 +30,36 @@ import Testing
         }
     }
 
+    @Test func `unique business ids are switched on, and wrong settings are refused`() async throws {
+        try await TestServer.with { server in
+            try await server.start()
+            try await server.deploy("\(Self.models)/service-task.bpmn")
+            let options = "/thalweg/v1/engine-options"
+            let creation = HTTPRequest.post(
+                "/v2/process-instances",
+                #"{"processDefinitionId":"service-task","businessId":"7"}"#
+            )
+            #expect(try await server.call(.get(options))["uniqueBusinessIds"].boolValue == false)
+
+            _ = try await server.send(.put(options, JSONValue(members: ["uniqueBusinessIds": .bool(true)])))
+
+            #expect(try await server.call(.get(options))["uniqueBusinessIds"].boolValue == true)
+            #expect([try await server.send(creation).status, try await server.send(creation).status] == [200, 409])
+            for (path, body) in [
+                ("cluster-variables/global", #"{"name":"a b","value":1}"#),
+                ("cluster-variables/global", #"{"name":"a"}"#),
+                ("cluster-variables/global", #"{"name":"a","value":1,"metadata":{"b":[]}}"#),
+                ("cluster-variables/global", #"{"name":"a","value":1,"kind":"SECRET_REFERENCE"}"#),
+                ("cluster-variables/tenants/%zz", #"{"name":"a","value":1}"#),
+                ("global-task-listeners", #"{"id":"a","type":"a","eventTypes":["start"]}"#),
+                ("global-task-listeners", #"{"id":"a","type":"a","eventTypes":["all"],"priority":101}"#),
+            ] {
+                #expect(try await server.send(.post("/v2/\(path)", body)).status == 400, "\(body)")
+            }
+            #expect(try await server.send(.get("/v2/cluster-variables/global/a")).status == 404)
+        }
+    }
+
     @Test func `subscriptions include start events, and wait states are found by their type`() async throws {
         try await TestServer.with { server in
             try await server.start()

@@ -230,6 +230,12 @@ struct RequestObject {
 
     // MARK: Variables
 
+    /// Any JSON value but null, in canonical form.
+    func requiredValue(_ name: String) throws(Problem) -> [UInt8] {
+        guard let range = self.range(name) else { throw self.mismatch("a value", name, nil) }
+        return CanonicalJSON.text(self.bytes[range])
+    }
+
     /// An object of variables, each value in canonical form, however the client wrote it.
     func variables(_ name: String = "variables", isRequired: Bool = false) throws(Problem) -> VariableDocument {
         guard let range = self.range(name) else {

@@ -28,7 +28,7 @@ extension Call {
         within: SearchFilter? = nil
     ) async throws -> Response {
         let schema = schema ?? SearchSchema.of(view)
-        let form = view == .variable ? try self.variableForm() : .other
+        let form = view == .variable || view == .clusterVariable ? try self.variableForm() : .other
         let request = try SearchTranslator.request(self.jsonBody(), schema: schema, within: within)
         let page = try await self.queries { try await $0.search(request, consistency: $1) }
         var writer = JSONWriter()

@@ -8,8 +8,9 @@ extension Execution {
     ///
     /// - Returns: whether it has happened. Otherwise whoever waits for it is answered later.
     func change(_ task: UserTaskRecord, by change: UserTaskChangeRecord, at active: ActiveElement) throws -> Bool {
-        guard active.element.listeners.contains(where: { $0.event.role == change.role }) else {
-            var change = change
+        var change = change
+        change.globalListeners = try state.globalListeners(as: change.role)
+        guard !change.listeners(of: active.element).isEmpty else {
             change.request = nil
             try finish(change, at: active)
             return true
@@ -18,8 +19,14 @@ extension Execution {
         task.state = change.role.taskState
         try emit(UserTaskChanged(task))
         try emit(UserTaskChangeBegan(change))
-        try askTaskListener(about: change, after: -1, at: active)
+        try askTaskListener(about: change, after: .min, at: active)
         return false
+    }
+
+    /// Whether anybody is asked about such a change of a user task.
+    func isListenedTo(_ element: Element, as role: JobRole) throws -> Bool {
+        guard element.userTask != nil else { return false }
+        return try element.listeners.contains { $0.event.role == role } || !state.globalListeners(as: role).isEmpty
     }
 
     /// Asks the next listener; after the last one it happens.
@@ -28,9 +35,7 @@ extension Execution {
         after place: Int,
         at active: ActiveElement
     ) throws {
-        let listeners = active.element.listeners
-        guard let next = listeners.indices.first(where: { $0 > place && listeners[$0].event.role == change.role })
-        else {
+        guard let next = change.listeners(of: active.element).first(where: { $0.place > place }) else {
             try emit(UserTaskChangeEnded(active.key))
             return try finish(change, at: active)
         }
@@ -40,10 +45,10 @@ extension Execution {
             changedNames: change.changedNames
         )
         do {
-            var job = try prepareJob(listeners[next].job, for: active, chain: try scopeChain(active.record))
+            var job = try prepareJob(next.job, for: active, chain: try scopeChain(active.record))
             job.key = newKey()
             job.role = change.role
-            job.listener = Int32(next)
+            job.listener = Int32(next.place)
             asked.job = job.key
             try emit(asked)
             try create(job)
@@ -163,7 +168,7 @@ extension Execution {
 
     /// Whether the listeners of a user task are asked before its element is terminated.
     func asksBeforeCanceling(_ active: ActiveElement) throws -> Bool {
-        guard active.element.listeners.contains(where: { $0.event == .canceling }),
+        guard try isListenedTo(active.element, as: .cancelingListener),
             let task = try state.awaitedUserTask(of: active.record), !task.state.isFinal
         else { return false }
         guard active.record.state != .terminating else { return true }
@@ -199,8 +204,29 @@ extension Execution {
     /// - Returns: whether that was so.
     func asksTaskListenersAgain(_ active: ActiveElement) throws -> Bool {
         guard let change = try state.userTaskChange(of: active.key), change.jobKey == nil else { return false }
-        try askTaskListener(about: change, after: -1, at: active)
+        try askTaskListener(about: change, after: .min, at: active)
         return true
+    }
+}
+
+extension UserTaskChangeRecord {
+    /// The places of global listeners begin here. Those of the model's lie in between: they are positions in its list,
+    /// or -1 after a migration.
+    private static let firstPlaces = (before: -1 << 20, after: 1 << 20)
+
+    static func isGlobal(place: Int32) -> Bool { place < -1 || place >= firstPlaces.after }
+
+    /// Who is asked, in order, each with the place that its job keeps.
+    fileprivate func listeners(of element: Element) -> [(place: Int, job: JobDefinition)] {
+        var found: [(place: Int, job: JobDefinition)] = []
+        for (position, listener) in element.listeners.enumerated() where listener.event.role == role {
+            found.append((position, listener.job))
+        }
+        for (position, listener) in globalListeners.enumerated() {
+            let first = listener.isAfterModel ? Self.firstPlaces.after : Self.firstPlaces.before
+            found.append((first + position, listener.job))
+        }
+        return found.sorted { $0.place < $1.place }
     }
 }
 

@@ -13,7 +13,8 @@ struct UserTaskBehavior: ElementBehavior {
         task.key = execution.newKey()
         try execution.enterActivated(&active, waitsFor: task.key)
         try execution.openTriggers(triggers, for: active)
-        guard active.element.listeners.contains(where: { $0.event == .creating || $0.event == .assigning }) else {
+        let roles: [JobRole] = [.creatingListener, .assigningListener]
+        guard try roles.contains(where: { try execution.isListenedTo(active.element, as: $0) }) else {
             return try execution.emit(UserTaskCreated(task))
         }
         // Nobody has it until all who listen have agreed.

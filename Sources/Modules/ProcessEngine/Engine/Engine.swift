@@ -1,17 +1,21 @@
 package import Identifiers
 import Records
 
-/// The process engine at work in one group. It remembers compiled definitions and nothing else; what happens is said by
-/// commands and events, in steps of an `Execution`.
+/// The process engine at work in one group. It remembers compiled definitions and cluster variables; what happens is
+/// said by commands and events, in steps of an `Execution`.
 package final class Engine: ModuleRuntime {
     let environment: EngineEnvironment
     let definitions = DefinitionCache()
+    let clusterVariables = ClusterVariableCache()
 
     package init(environment: EngineEnvironment) { self.environment = environment }
 
     package func begin() { definitions.mark() }
     package var hasUncommitted: Bool { definitions.hasNewSinceMark }
-    package func reload(from state: any GroupState) throws { definitions.removeAll() }
+    package func reload(from state: any GroupState) throws {
+        definitions.removeAll()
+        clusterVariables.removeAll()
+    }
 
     // MARK: What happens by itself
 

@@ -52,6 +52,11 @@ package struct EngineLimits: Hashable, Sendable {
     /// How long a timer of a quarantined instance is put off, in milliseconds.
     package var quarantineDelay: Int64 = 60_000
 
+    /// Cluster variables of all tenants, and the bytes of their names, values and metadata.
+    package var clusterVariables = 2_000
+    package var clusterVariableBytes = 1 << 20
+    package var globalListeners = 100
+
     /// Items of one batch operation, and of all that are kept.
     package var batchItems = 100_000
     package var batchItemsInAll = 2_000_000

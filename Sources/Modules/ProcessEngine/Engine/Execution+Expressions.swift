@@ -4,19 +4,22 @@ import Identifiers
 import JSON
 import Records
 
-/// Finds variables for an expression: from the innermost scope outwards, read only when asked for.
+/// Finds variables for an expression: from the innermost scope outwards, read only when asked for. Those of the
+/// cluster come last.
 private final class VariableLookup: FEELScope {
     private let execution: Execution
     private let chain: [Key]
     private let instance: Key
+    private let tenantID: String
     /// Values that are not stored yet, by name; they hide stored ones.
     private let overlay: [TextID: FEELValue]
     private(set) var failure: (any Error)?
 
-    init(execution: Execution, chain: [Key], instance: Key, overlay: [TextID: FEELValue]) {
+    init(execution: Execution, chain: [Key], instance: Key, tenantID: String, overlay: [TextID: FEELValue]) {
         self.execution = execution
         self.chain = chain
         self.instance = instance
+        self.tenantID = tenantID
         self.overlay = overlay
     }
 
@@ -29,6 +32,9 @@ private final class VariableLookup: FEELScope {
                     return try VariableConversion.value(of: found.value)
                 }
             }
+            guard name == ClusterVariableCache.name else { return nil }
+            return try execution.transaction.runtime(Engine.self).clusterVariables
+                .value(for: tenantID, in: execution.state, of: execution.group)
         } catch {
             failure = error
         }
@@ -66,6 +72,7 @@ extension Execution {
                 execution: self,
                 chain: chain,
                 instance: active.instance.key,
+                tenantID: active.instance.record.tenantID,
                 overlay: overlay
             )
             let result: FEELResult
@@ -90,12 +97,14 @@ extension Execution {
         try checkNames(command.variables)
         var chain: [Key] = []
         var instance = Key(0)
+        var tenantID = command.tenantID
         if let scope = command.scope {
             guard let record = try state.elementInstance(scope) else {
                 throw Rejection(.notFound, "Expected an element or process instance \(scope), but there is none")
             }
             chain = try scopeChain(record)
             instance = record.processInstanceKey
+            tenantID = try state.processInstance(instance)?.tenantID ?? tenantID
         }
         let overlay = try command.variables.entries.map {
             (TextID($0.name), try VariableConversion.value(of: $0.value))
@@ -105,6 +114,7 @@ extension Execution {
             execution: self,
             chain: chain,
             instance: instance,
+            tenantID: tenantID,
             overlay: Dictionary(overlay) { first, _ in first }
         )
         let result: FEELResult
@@ -132,7 +142,8 @@ extension Execution {
         return text
     }
 
-    /// Evaluates an expression of a definition outside of any instance: with no variables but these.
+    /// Evaluates an expression of a definition outside of any instance: with no variables but these and the
+    /// cluster's.
     func evaluateStatic(
         _ expression: ModelExpression,
         process: CompiledProcess,
@@ -141,8 +152,17 @@ extension Execution {
         switch expression {
         case .literal(let text): return .string(text)
         case .feel(let source):
+            let lookup = VariableLookup(
+                execution: self,
+                chain: [],
+                instance: Key(0),
+                tenantID: process.definition.tenantID,
+                overlay: Dictionary(variables.entries.map { (TextID($0.key), $0.value) }) { $1 }
+            )
             do {
-                return try run(try process.expression(source), variables).value
+                let value = try run(try process.expression(source), lookup).value
+                if let failure = lookup.failure { throw failure }
+                return value
             } catch let failure as FEELEvaluationError {
                 throw StepFailure(type: .extractValue, message: "Expression '\(source)' was stopped: \(failure)")
             }

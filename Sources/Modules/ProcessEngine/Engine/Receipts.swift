@@ -7,6 +7,7 @@ extension Receipt {
         static let correlation: UInt8 = 5
         static let evaluation: UInt8 = 30
         static let userTaskChange: UInt8 = 31
+        static let transfer: UInt8 = 32
     }
 
     /// One time that a job was handed out.
@@ -44,6 +45,9 @@ extension Receipt {
         Receipt(kind: Kind.userTaskChange, numbers: [task.rawValue])
     }
 
+    /// Something that is done once the transfer with this sequence has reached all groups of instances.
+    static func transfer(_ sequence: Int64) -> Receipt { Receipt(kind: Kind.transfer, numbers: [sequence]) }
+
     /// What conditions have started: definitions and instances.
     package static func evaluation(_ key: Key, instances: [(definition: Key, instance: Key)]) -> Receipt {
         Receipt(
@@ -72,6 +76,8 @@ extension Receipt {
         kind == Kind.userTaskChange ? numbers.first.map { Key($0) } : nil
     }
 
+    var transfer: Int64? { kind == Kind.transfer ? numbers.first : nil }
+
     package var activations: [Activation]? {
         guard kind == Kind.jobs else { return nil }
         return stride(from: 1, to: numbers.count, by: 2).map { place in
@@ -96,6 +102,9 @@ extension Execution {
     func repetition(_ receipt: Receipt, tenantID: String) throws -> Repetition {
         if let (key, definitions, transfer) = receipt.deployment {
             return try deployment(key, definitions, transfer, tenantID: tenantID)
+        }
+        if let transfer = receipt.transfer {
+            return try isOnItsWay(transfer) ? .pending(awaitedInstance: nil) : .answered(.done)
         }
         if let task = receipt.changedTaskKey { return try repetition(ofChange: task) }
         if let (message, instance) = receipt.correlation {

@@ -25,6 +25,7 @@ extension Execution {
         else {
             throw Rejection(.invalidArgument, "Expected the step after \(before), but got \(counts)")
         }
+        if try state.engineOptions().hasUniqueBusinessIDs { try checkUniqueBusinessIDs(groups: counts.total) }
         if counts.visible > before.visible {
             // The first group passes signals on, so it has to know of the new ones.
             try checkInformed([EngineGroups.instances] + known.prefix(counts.visible).dropFirst(before.visible))
@@ -47,11 +48,14 @@ extension Execution {
     }
 
     /// One transfer for the files and one for the definitions of each deployment, so that none is larger than a
-    /// deployment may be. Each of these has used a sequence before, so they stay below the next that all groups share.
+    /// deployment may be, and one for each setting. Each of these has used a sequence before, so they stay below the
+    /// next that all groups share.
     private func queueDefinitions(for target: GroupID) throws {
         let files = try byDeployment(FileVersionRecord.self, \.deploymentKey).map { Transfer.files($0, resources: []) }
         let definitions = try byDeployment(DefinitionRecord.self, \.deploymentKey)
-        for (place, content) in (files + definitions.map { .definitions($0, resources: []) }).enumerated() {
+            .map { Transfer.definitions($0, resources: []) }
+        let settings = try allSettings().map { Transfer.setting(SettingChanged($0)) }
+        for (place, content) in (settings + files + definitions).enumerated() {
             try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: Int64(place + 1), content: content)))
         }
     }
@@ -76,14 +80,25 @@ extension Execution {
 
     /// Sends something from the cluster's group to all groups of instances, under one sequence.
     ///
-    /// - Parameter content: gets the last sequence that was sent to the group.
-    func tellAllGroups(_ content: (Int64) -> Transfer) throws {
+    /// - Parameters:
+    ///   - request: is answered when all of them have it.
+    ///   - content: gets the last sequence that was sent to the group.
+    /// - Returns: the sequence.
+    @discardableResult
+    func tellAllGroups(awaitedBy request: RequestID? = nil, _ content: (Int64) -> Transfer) throws -> Int64 {
         let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
         for target in try state.instanceGroups() {
             let content = content(try state.lastSequence(sentTo: target))
-            try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
+            let record = OutboxRecord(
+                targetGroup: target,
+                sequence: sequence,
+                content: content,
+                awaitingRequest: request
+            )
+            try emit(TransferQueued(record))
         }
         release(.outgoing)
+        return sequence
     }
 
     /// Keeps a long queue of definitions moving: each acknowledgement makes room for one more.

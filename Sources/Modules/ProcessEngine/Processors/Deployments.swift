@@ -193,6 +193,7 @@ extension Execution {
                     try tellAllGroups { _ in transfer }
                 }
             case .groups(let counts, _): try emit(LayoutChanged(ClusterLayoutRecord(version: 0, counts: counts)))
+            case .setting(let change): try emit(change)
             case .subscription(let subscription, let isNew):
                 try openRemote(subscription, isNew: isNew && !isPutAside(sequence, from: sourceGroup))
             case .subscriptionEnded(let key): try closeRemote(key)

@@ -9,6 +9,7 @@ extension Execution {
         let placements = try command.startElementIDs.map { Placement(element: try placeable($0, of: process)) }
         let starts = placements.isEmpty ? [try startEvent(of: process)] : []
         try checkNames(command.variables)
+        if let businessID = command.businessID { try checkIsFree(businessID, for: definition) }
         let key = newKey()
         try createInstance(
             ProcessInstanceRecord(
@@ -39,6 +40,22 @@ extension Execution {
             return nil
         }
         return .instanceCreated(created(try instance(key), variables: nil))
+    }
+
+    /// Where business ids are unique, no root instance of any version of the process may be running with this one.
+    private func checkIsFree(_ businessID: String, for definition: DefinitionRecord) throws {
+        guard try state.engineOptions().hasUniqueBusinessIDs else { return }
+        let rows = state.rows(ProcessInstanceRecord.self)
+        for other in try rows.scan(ProcessInstanceRecord.runningBusiness, [.text(businessID)])
+        where other.tenantID == definition.tenantID {
+            guard try state.definition(other.definitionKey)?.processID.hasSameBytes(as: definition.processID) ?? false
+            else { continue }
+            throw Rejection(
+                .alreadyExists,
+                "Expected a business id that is free in process '\(definition.processID)', but instance \(other.key) "
+                    + "is running with '\(businessID)'"
+            )
+        }
     }
 
     func checkNames(_ document: VariableDocument) throws {
@@ -226,6 +243,13 @@ extension Execution {
                 .invalidState,
                 "Expected a root process instance, but instance \(key) was called by instance \(parent); set the "
                     + "business id on the call activity instead"
+            )
+        }
+        guard try !state.engineOptions().hasUniqueBusinessIDs else {
+            throw Rejection(
+                .invalidState,
+                "Expected the business id when instance \(key) was created: it cannot be assigned later while business "
+                    + "ids are unique"
             )
         }
         guard let known = record.businessID else {

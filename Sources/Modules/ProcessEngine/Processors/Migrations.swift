@@ -176,7 +176,7 @@ extension Execution {
         guard let place = plan.counterpart(ofElement: index) else { return }
         let element = plan.target.model.elements[place]
         try emit(ElementMigrated(key: record.key, elementID: element.id, name: element.name))
-        if var job = try openListener(of: record) {
+        if var job = try openListener(of: record), !UserTaskChangeRecord.isGlobal(place: job.listener) {
             let place = plan.target.element(place, as: record.kind)
                 .place(ofListener: Int(job.listener), of: plan.source.element(index, as: record.kind))
             if job.listener != Int32(place) {

@@ -126,7 +126,7 @@ extension Execution {
     /// is set at once.
     func taskListenedTo(at record: ElementInstanceRecord) throws -> Key? {
         guard record.kind == .userTask, record.state == .activated, record.incidentKey == nil,
-            try located(record).element.listeners.contains(where: { $0.event == .updating })
+            try isListenedTo(try located(record).element, as: .updatingListener)
         else { return nil }
         return try state.awaitedUserTask(of: record)?.key
     }

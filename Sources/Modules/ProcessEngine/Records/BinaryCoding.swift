@@ -30,6 +30,7 @@ extension Transfer: PackedValue {
         case .definitions(_, let resources), .files(_, let resources): resources.reduce(0) { $0 + $1.content.count }
         case .message(_, _, let variables): variables.heldBytes
         case .signal(let signal): signal.variables.heldBytes
+        case .setting(let change): change.contentBytes
         case .deletion, .subscription, .subscriptionEnded, .messageTaken, .groups: 0
         }
     }
@@ -67,6 +68,9 @@ extension Transfer: PackedValue {
             writer.write(UInt8(7))
             counts.write(to: &writer)
             writer.write(follows)
+        case .setting(let change):
+            writer.write(UInt8(61))
+            change.write(to: &writer)
         }
     }
 
@@ -89,6 +93,7 @@ extension Transfer: PackedValue {
         case 5: self = .messageTaken(try reader.key(), by: try reader.optionalKey())
         case 6: self = .signal(try SignalRecord(from: &reader))
         case 7: self = .groups(try GroupCounts(from: &reader), follows: try reader.int64())
+        case 61: self = .setting(try SettingChanged(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }
     }

@@ -15,12 +15,13 @@ package enum EngineRecords {
         BatchOperationRecord.self, BatchItemRecord.self, DeletedInstanceRecord.self,
         BatchPlanRecord.self, CorrelatedSubscriptionRecord.self, GroupPlacementRecord.self,
         RemoteSubscriptionRecord.self, MessageDeliveryRecord.self, ClusterLayoutRecord.self,
+        ClusterVariableRecord.self, GlobalListenerRecord.self, EngineOptionsRecord.self,
     ]
 
     /// What of them can be searched.
     package static let views: [View] = [
         .processDefinition, .processInstance, .elementInstance, .job, .incident, .variable, .userTask,
         .signalSubscription, .messageSubscription, .correlatedSubscription, .conditionSubscription, .processLayout,
-        .batchOperation, .batchItem, .timer, .file, .fileContent,
+        .batchOperation, .batchItem, .timer, .file, .fileContent, .clusterVariable, .globalListener, .engineOptions,
     ]
 }

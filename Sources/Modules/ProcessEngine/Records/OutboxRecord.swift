@@ -65,6 +65,8 @@ package enum Transfer: Hashable, Sendable {
     /// How many groups there are now. It follows the transfer with that sequence: for a new group, which skips to the
     /// sequence that all groups share, that is not the one right before it.
     case groups(GroupCounts, follows: Int64)
+    /// A change of what holds for all processes.
+    case setting(SettingChanged)
 }
 
 /// How far two groups are with what one sends to the other.

@@ -83,6 +83,12 @@ extension ProcessInstanceRecord: Record {
         where: .isPresent("businessId"),
         servesSearches: true
     )
+    /// Those among which a business id may have to be unique.
+    public static let runningBusiness = Index(
+        "process_instance_running_business",
+        ["businessId"],
+        where: .both(.isPresent("businessId"), .both(.isAbsent("parentProcessInstanceKey"), .isOneOf("state", [0, 3])))
+    )
     public static let start = Index(
         "process_instance_start",
         ["startCorrelationKey"],
@@ -96,7 +102,7 @@ extension ProcessInstanceRecord: Record {
         name: "process_instance",
         key: ["processInstanceKey"],
         owner: .processInstance(column: "processInstanceKey"),
-        indexes: [definition, parent, root, business, start, ended]
+        indexes: [definition, parent, root, business, runningBusiness, start, ended]
     )
     public static let blank = ProcessInstanceRecord()
     public var id: Key { key }

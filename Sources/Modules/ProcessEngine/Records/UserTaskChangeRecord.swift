@@ -22,6 +22,8 @@ package struct UserTaskChangeRecord: Hashable, Sendable {
     package var request: RequestID?
     /// Of the listener that is being asked.
     package var jobKey: Key?
+    /// The global listeners that are asked, as they were when the change began.
+    package var globalListeners: [GlobalListenerRecord] = []
 }
 
 /// What clients and listeners may change of a user task.
@@ -88,6 +90,7 @@ extension UserTaskChangeRecord: Record {
         try visitor.field("awaitingRequest", &request)
         try visitor.field("jobKey", &jobKey)
         try visitor.field("local", &isLocal)
+        try visitor.packed("globalListeners", &globalListeners)
     }
 }
 

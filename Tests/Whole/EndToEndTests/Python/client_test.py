@@ -241,6 +241,36 @@ async def check_errors(client) -> None:
     step("refusals came as the client's own errors")
 
 
+async def check_settings(client: CamundaAsyncClient) -> None:
+    creation = models.CreateClusterVariableRequest.from_dict({"name": "a@b", "value": {"n": 1}, "metadata": {"by": "x"}})
+    await client.create_global_cluster_variable(data=creation)
+    await client.create_tenant_cluster_variable(tenant_id="<default>", data=creation)
+    update = models.UpdateClusterVariableRequest.from_dict({"value": {"n": 2}})
+    await client.update_tenant_cluster_variable(tenant_id="<default>", name="a@b", data=update)
+    shown = await client.get_global_cluster_variable(name="a@b")
+    assert shown.value == '{"n":1}' and shown.tenant_id is None and shown.metadata["by"] == "x", shown
+    query = models.ClusterVariableSearchQueryRequest.from_dict({"filter": {"scope": "TENANT"}})
+    found = await client.search_cluster_variables(data=query)
+    assert [item.value for item in found.items] == ['{"n":2}'], found
+    question = models.ExpressionEvaluationRequest(expression="=camunda.vars.env.`a@b`.n")
+    assert (await client.evaluate_expression(data=question)).result == 2
+    await client.delete_tenant_cluster_variable(tenant_id="<default>", name="a@b")
+    assert (await client.evaluate_expression(data=question)).result == 1
+
+    listener = {"type": "audit", "eventTypes": ["canceling"]}
+    made = await client.create_global_task_listener(
+        data=models.CreateGlobalTaskListenerRequest.from_dict({"id": "audit", **listener})
+    )
+    assert made.retries == 3 and made.priority == 50, made
+    update = models.UpdateGlobalTaskListenerRequest.from_dict({"priority": 7, **listener})
+    await client.update_global_task_listener(id="audit", data=update)
+    assert (await client.get_global_task_listener(id="audit")).priority == 7
+    found = await client.search_global_task_listeners(data=models.GlobalTaskListenerSearchQueryRequest())
+    assert [str(item.id) for item in found.items] == ["audit"], found
+    await client.delete_global_task_listener(id="audit")
+    step("cluster variables and global task listeners were created, changed, found and deleted")
+
+
 async def main(model: str) -> None:
     async with CamundaAsyncClient(logger=NullLogger()) as client:
         topology = await client.get_topology()
@@ -279,6 +309,7 @@ async def main(model: str) -> None:
         await check_signals(client)
         await check_searches(client, deployment)
         await check_errors(client)
+        await check_settings(client)
         workers.cancel()
         await asyncio.gather(workers, return_exceptions=True)
 

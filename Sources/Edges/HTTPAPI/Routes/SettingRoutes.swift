@@ -1,0 +1,191 @@
+import Gateway
+import JSON
+import NIOHTTP1
+import ProcessEngine
+
+/// What holds for all processes: cluster variables, global task listeners and the engine's options.
+enum SettingRoutes {
+    private typealias Action = Command.ChangeSetting.Action
+
+    static let routes =
+        variableRoutes("/v2/cluster-variables/global")
+        + variableRoutes("/v2/cluster-variables/tenants/{tenantId}") + otherRoutes
+
+    private static func variableRoutes(_ path: String) -> [Route] {
+        [
+            Route(.POST, path) { try await putVariable(.create, $0) },
+            Route(.GET, path + "/{name}") { try await variable($0) },
+            Route(.PUT, path + "/{name}") { try await putVariable(.update, $0) },
+            Route(.DELETE, path + "/{name}") { call in
+                let variable = ClusterVariableRecord(name: try nameInPath(call), tenantID: try tenantID(call))
+                return try await call.perform(.changeSetting(.delete, .variable(variable)))
+            },
+        ]
+    }
+
+    private static let otherRoutes: [Route] = [
+        Route(.POST, "/v2/cluster-variables/search", query: ["truncateValues"]) {
+            try await $0.search(.clusterVariable)
+        },
+        Route(.POST, "/v2/global-task-listeners") { try await putListener(.create, $0) },
+        Route(.POST, "/v2/global-task-listeners/search") { try await $0.search(.globalListener) },
+        Route(.GET, "/v2/global-task-listeners/{id}") { call in
+            let id = try nameInPath(call)
+            return try await item(of: .globalListener, id, [equal("id", id, in: .globalListener)], call)
+        },
+        Route(.PUT, "/v2/global-task-listeners/{id}") { try await putListener(.update, $0) },
+        Route(.DELETE, "/v2/global-task-listeners/{id}") { call in
+            let listener = GlobalListenerRecord(listenerID: try nameInPath(call))
+            return try await call.perform(.changeSetting(.delete, .listener(listener)))
+        },
+        Route(.GET, "/thalweg/v1/engine-options") { try await options($0) },
+        Route(.PUT, "/thalweg/v1/engine-options") { call in
+            let body = try call.object(allowed: ["uniqueBusinessIds"])
+            let options = EngineOptionsRecord(hasUniqueBusinessIDs: try body.bool("uniqueBusinessIds") ?? false)
+            return try await call.perform(.changeSetting(.update, .options(options)))
+        },
+    ]
+
+    // MARK: Cluster variables
+
+    private static let metadataLimit = 100
+
+    /// The tenant in the path; nil for the whole cluster.
+    private static func tenantID(_ call: Call) throws(Problem) -> String? {
+        guard try call.segment(2) == "tenants" else { return nil }
+        return try RequestObject.checkedTenantID(try call.segment(3))
+    }
+
+    private static func variable(_ call: Call) async throws -> Response {
+        let (name, view) = (try nameInPath(call), View.clusterVariable)
+        let scope = try tenantID(call).map { equal("tenantId", $0, in: view) } ?? equal("scope", "GLOBAL", in: view)
+        return try await item(of: view, name, [equal("name", name, in: view), scope], call)
+    }
+
+    private static func putVariable(_ action: Action, _ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["value", "metadata"] + (action == .create ? ["name", "kind"] : []))
+        guard try body.word("kind", of: ["JSON", "SECRET_REFERENCE"]) != "SECRET_REFERENCE" else {
+            throw Problem.invalid("Expected the kind 'JSON': secrets are not supported by this version of Thalweg")
+        }
+        let variable = ClusterVariableRecord(
+            name: try action == .create ? checked(try body.requiredString("name")) : nameInPath(call),
+            tenantID: try tenantID(call),
+            value: try body.requiredValue("value"),
+            metadata: try metadata(in: body)
+        )
+        _ = try await call.perform(.changeSetting(action, .variable(variable)))
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("name", variable.name)
+        writer.member("value", String(decoding: variable.value, as: UTF8.self))
+        writer.member("scope", variable.tenantID == nil ? "GLOBAL" : "TENANT")
+        writer.optionalMember("tenantId", variable.tenantID)
+        writer.key("metadata")
+        writer.raw(variable.metadata)
+        writer.member("kind", "JSON")
+        writer.endObject()
+        return .json(writer)
+    }
+
+    /// A JSON object of strings and numbers.
+    private static func metadata(in body: RequestObject) throws(Problem) -> [UInt8] {
+        let document = try body.variables("metadata")
+        let isPlain = document.entries.allSatisfy { "\"-0123456789".utf8.contains($0.value.first ?? 0) }
+        guard isPlain, document.entries.count <= metadataLimit else {
+            throw .invalid(
+                "Expected at most \(metadataLimit) strings and numbers in 'metadata', but got something else"
+            )
+        }
+        var writer = JSONWriter()
+        writer.variables(document)
+        return writer.bytes
+    }
+
+    // MARK: Listeners and options
+
+    private static func putListener(_ action: Action, _ call: Call) async throws -> Response {
+        let properties = ["type", "eventTypes", "retries", "afterNonGlobal", "priority"]
+        let body = try call.object(allowed: properties + (action == .create ? ["id"] : []))
+        var listener = GlobalListenerRecord(
+            listenerID: try action == .create ? checked(try body.requiredString("id")) : nameInPath(call),
+            jobType: try body.requiredString("type"),
+            eventTypes: try eventTypes(in: body)
+        )
+        guard listener.jobType.utf8.count <= nameLimit else {
+            let count = listener.jobType.utf8.count
+            throw Problem.invalid("Expected a job type of at most \(nameLimit) bytes, but got \(count)")
+        }
+        listener.retries = try body.integer("retries", in: 1...Int32.max) ?? listener.retries
+        listener.isAfterModel = try body.bool("afterNonGlobal") ?? listener.isAfterModel
+        listener.priority = try body.integer("priority", in: Int32(0)...100) ?? listener.priority
+        _ = try await call.perform(.changeSetting(action, .listener(listener)))
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("id", listener.listenerID)
+        writer.member("type", listener.jobType)
+        writer.stringsMember("eventTypes", listener.eventTypes)
+        writer.member("retries", Int(listener.retries))
+        writer.member("afterNonGlobal", listener.isAfterModel)
+        writer.member("priority", Int(listener.priority))
+        writer.member("source", "API")
+        writer.endObject()
+        var response = Response.json(writer)
+        if action == .create { response.status = 201 }
+        return response
+    }
+
+    private static func eventTypes(in body: RequestObject) throws(Problem) -> [String] {
+        let known = GlobalListenerRecord.eventNames
+        let names = try body.strings("eventTypes", limit: known.count) ?? []
+        guard !names.isEmpty, names.allSatisfy({ known.contains($0) }) else {
+            let found = names.first { !known.contains($0) }.map { Problem.quoted($0) } ?? "none"
+            throw .invalid("Expected some of \(known.joined(separator: ", ")) in 'eventTypes', but got \(found)")
+        }
+        return names
+    }
+
+    private static func options(_ call: Call) async throws -> Response {
+        let row = try await call.queries {
+            try await $0.row(.engineOptions, key: EngineOptionsRecord.key, consistency: $1)
+        }
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("uniqueBusinessIds", row?.values[View.engineOptions.position("uniqueBusinessIds")] == .integer(1))
+        writer.endObject()
+        return try Response.json(writer).answering(call)
+    }
+
+    // MARK: Names
+
+    private static let nameLimit = 256
+
+    private static func nameInPath(_ call: Call) throws(Problem) -> String { try checked(try call.decodedParameter()) }
+
+    /// `^[a-zA-Z0-9_~@.+-]{1,256}$`
+    private static func checked(_ name: String) throws(Problem) -> String {
+        let isValid = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_~@.+-".contains($0)) }
+        guard isValid, name.utf8.count <= nameLimit else {
+            throw .invalid(
+                "Expected a name of 1 to \(nameLimit) letters, digits or '_~@.+-', but got \(Problem.quoted(name))"
+            )
+        }
+        return name
+    }
+
+    private static func equal(_ field: String, _ text: String, in view: View) -> SearchFilter {
+        .compare(field: view.position(field), .equal, values: [.text(text)])
+    }
+
+    /// Answers the one row that passes the filters; 404 if there is none.
+    private static func item(of view: View, _ name: String, _ filters: [SearchFilter], _ call: Call) async throws
+        -> Response
+    {
+        let request = SearchRequest(view: view, filter: .all(filters), limit: 1)
+        guard let row = try await call.queries({ try await $0.search(request, consistency: $1) }).rows.first else {
+            throw Problem.notFound("Expected a \(view.noun) \(Problem.quoted(name)), but found none")
+        }
+        var writer = JSONWriter()
+        RowWriter.write(row, SearchSchema.of(view), .other, to: &writer)
+        return try Response.json(writer).answering(call)
+    }
+}

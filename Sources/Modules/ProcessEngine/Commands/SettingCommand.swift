@@ -1,0 +1,44 @@
+package import Identifiers
+package import Records
+
+extension EngineCommands {
+    static let settings: [any CommandKind.Type] = [Command.ChangeSetting.self]
+}
+
+extension Command {
+    /// Changes what holds for all processes. The answer comes when it is in force in every group.
+    package static func changeSetting(_ action: ChangeSetting.Action, _ setting: ClusterSetting) -> Command {
+        Command(ChangeSetting(action: action, setting: setting))
+    }
+
+    package struct ChangeSetting: Hashable, Sendable {
+        package enum Action: UInt8, NumberedWord {
+            case create = 0
+            case update = 1
+            case delete = 2
+        }
+
+        package var action = Action.create
+        /// It is found by its name; its key is given by the engine.
+        package var setting = ClusterSetting.options(.blank)
+    }
+}
+
+extension Command.ChangeSetting: EngineCommand, FieldCoded {
+    package static let number: UInt8 = 56
+    package static let name = "CHANGE_SETTING"
+    package static let blank = Self()
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("action", &action)
+        try visitor.field("setting", &setting)
+    }
+
+    package var group: GroupID { EngineGroups.cluster }
+    package var culprit: Culprit { .command(.command, name: "the change of \(setting.title)") }
+    package var byteCount: Int { setting.heldBytes }
+
+    package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
+        try execution.changeSetting(self, request: request)
+    }
+}

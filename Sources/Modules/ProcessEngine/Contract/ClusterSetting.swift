@@ -1,0 +1,45 @@
+package import Records
+
+/// Something that holds for all processes. Group 0 decides it, and every group of instances keeps a copy (decision 83).
+package enum ClusterSetting: Hashable, Sendable {
+    case variable(ClusterVariableRecord)
+    case listener(GlobalListenerRecord)
+    case options(EngineOptionsRecord)
+
+    /// How messages call it.
+    var title: String {
+        switch self {
+        case .variable(let variable):
+            "cluster variable '\(variable.name)'" + (variable.tenantID.map { " of tenant '\($0)'" } ?? "")
+        case .listener(let listener): "global task listener '\(listener.listenerID)'"
+        case .options: "the engine's options"
+        }
+    }
+}
+
+extension ClusterSetting: PackedValue {
+    package var heldBytes: Int { if case .variable(let variable) = self { variable.byteCount } else { 0 } }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .variable(let variable):
+            writer.write(UInt8(0))
+            variable.write(to: &writer)
+        case .listener(let listener):
+            writer.write(UInt8(1))
+            listener.write(to: &writer)
+        case .options(let options):
+            writer.write(UInt8(2))
+            options.write(to: &writer)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        switch try reader.byte() {
+        case 0: self = .variable(try ClusterVariableRecord(from: &reader))
+        case 1: self = .listener(try GlobalListenerRecord(from: &reader))
+        case 2: self = .options(try EngineOptionsRecord(from: &reader))
+        case let other: throw DecodingFailure("Expected a known kind of setting, but got \(other)")
+        }
+    }
+}

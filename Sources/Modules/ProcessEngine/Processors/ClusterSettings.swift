@@ -1,0 +1,78 @@
+import Identifiers
+import Records
+
+/// Cluster variables, global task listeners and the engine's options (decision 83).
+extension Execution {
+    /// - Returns: nil, because the answer comes when all groups of instances have the change.
+    func changeSetting(_ command: Command.ChangeSetting, request: RequestID) throws -> Answer? {
+        let event = SettingChanged(try checked(command), isRemoved: command.action == .delete)
+        try emit(event)
+        transaction.receipt = .transfer(try tellAllGroups(awaitedBy: request) { _ in .setting(event) })
+        return nil
+    }
+
+    /// The setting with its key.
+    private func checked(_ command: Command.ChangeSetting) throws -> ClusterSetting {
+        switch command.setting {
+        case .variable(var variable):
+            let all = try state.clusterVariables()
+            variable.key = try key(for: command, known: all.first { $0.isSameVariable(as: variable) }?.key)
+            if command.action != .delete { try checkRoom(for: all.filter { $0.key != variable.key } + [variable]) }
+            return .variable(variable)
+        case .listener(var listener):
+            let all = try state.globalListeners()
+            let known = all.first { $0.listenerID.hasSameBytes(as: listener.listenerID) }
+            listener.key = try key(for: command, known: known?.key)
+            let limit = environment.limits.globalListeners
+            guard known != nil || all.count < limit else {
+                throw Rejection(
+                    .invalidState,
+                    "Expected at most \(limit) global task listeners, but there are that many already; delete one first"
+                )
+            }
+            return .listener(listener)
+        case .options(let options):
+            if options.hasUniqueBusinessIDs { try checkUniqueBusinessIDs(groups: try state.instanceGroups().count) }
+            return command.setting
+        }
+    }
+
+    private func key(for command: Command.ChangeSetting, known: Key?) throws -> Key {
+        let title = command.setting.title
+        switch (command.action, known) {
+        case (.create, nil): return newKey()
+        case (.create, _):
+            throw Rejection(.alreadyExists, "Expected a new name, but \(title) exists already; update it instead")
+        case (_, let key?): return key
+        case (_, nil): throw Rejection(.notFound, "Expected \(title), but there is none")
+        }
+    }
+
+    /// Every group keeps all of them, and a new group gets them in one entry.
+    private func checkRoom(for variables: [ClusterVariableRecord]) throws {
+        let limits = environment.limits
+        let bytes = variables.reduce(0) { $0 + $1.byteCount }
+        guard variables.count > limits.clusterVariables || bytes > limits.clusterVariableBytes else { return }
+        throw Rejection(
+            .invalidArgument,
+            "Expected at most \(limits.clusterVariables) cluster variables of \(limits.clusterVariableBytes) bytes in "
+                + "all, but that would make \(variables.count) of \(bytes) bytes; shorten or delete some"
+        )
+    }
+
+    /// A group sees only its own instances.
+    func checkUniqueBusinessIDs(groups: Int) throws {
+        guard groups > 1 else { return }
+        throw Rejection(
+            .invalidState,
+            "Expected one group of instances while business ids are unique, but that would be \(groups); the two "
+                + "together are not supported yet"
+        )
+    }
+
+    /// What a group that is added has to be told.
+    func allSettings() throws -> [ClusterSetting] {
+        try state.clusterVariables().map { .variable($0) } + state.globalListeners().map { .listener($0) }
+            + state.rows(EngineOptionsRecord.self).scan(limit: 1).map { .options($0) }
+    }
+}
