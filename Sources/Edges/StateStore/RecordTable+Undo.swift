@@ -1,6 +1,14 @@
 import ProcessEngine
 import Records
 
+/// A row as it was at a point that can be gone back to.
+struct FormerRow {
+    var place: Int
+    var point: UInt64
+    /// Whether there was one: the next of `formerRows`.
+    var hadRow: Bool
+}
+
 /// Points that can be gone back to. Nothing of this reaches SQLite.
 extension RecordTable {
     /// Notes a row that is about to change.
@@ -11,7 +19,7 @@ extension RecordTable {
         layer.slots[place].notedAt = point
         if formers.isEmpty { changes.tables |= mark }
         let hadRow = layer.slots[place].hasRow
-        formers.append(Former(place: place, point: point, hadRow: hadRow))
+        formers.append(FormerRow(place: place, point: point, hadRow: hadRow))
         if hadRow, let row = layer.rows[place] { formerRows.append(row) }
     }
 
@@ -33,6 +41,8 @@ extension RecordTable {
     @_specialize(where Element == JobRecord)
     @_specialize(where Element == VariableRecord)
     @_specialize(where Element == SubmissionReceiptRecord)
+    @_specialize(where Element == LoopRecord)
+    @_specialize(where Element == LoopInstanceRecord)
     func keep(before point: UInt64) -> Bool {
         var (count, rowCount) = (0, 0)
         while count < formers.count, formers[count].point < point {

@@ -50,14 +50,6 @@ protocol AnyRecordTable: AnyObject {
 ///
 /// What a method does with the rows of the records that change most is compiled for these (decision 32).
 final class RecordTable<Element: Record>: AnyRecordTable {
-    /// A row as it was at a point that can be gone back to.
-    struct Former {
-        var place: Int
-        var point: UInt64
-        /// Whether there was one: the next of `formerRows`.
-        var hadRow: Bool
-    }
-
     /// Reads what was saved last.
     let database: Database
     let columns: [Column]
@@ -75,7 +67,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// What is being saved.
     @exclusivity(unchecked) var frozen: RowLayer<Element>?
     /// In the order of the changes.
-    @exclusivity(unchecked) var formers: [Former] = []
+    @exclusivity(unchecked) var formers: [FormerRow] = []
     @exclusivity(unchecked) var formerRows: [Element] = []
     /// Places that may be empty, but are perhaps needed to go back.
     @exclusivity(unchecked) var emptied: [Int] = []

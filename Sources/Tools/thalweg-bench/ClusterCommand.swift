@@ -167,7 +167,9 @@ struct ClusterCommand: ParsableCommand {
         _ model: Model,
         _ report: inout Report
     ) throws {
-        guard let network = try self.network("cluster.delay", delay: self.delay, in: folder, &report) else { return }
+        guard let network = try DelayedNetwork.make("cluster.delay", delay: self.delay, in: folder, &report) else {
+            return
+        }
         try network.hub.within {
             let cluster = try ThalwegCluster(executable, in: folder, at: network.places)
             defer { cluster.stop() }
@@ -196,27 +198,6 @@ struct ClusterCommand: ParsableCommand {
         }
     }
 
-    /// A network with so many milliseconds between three nodes; nil, and said under `id`, where none can be made.
-    private func network(
-        _ id: String,
-        delay: Int,
-        in folder: TemporaryFolder,
-        _ report: inout Report
-    ) throws -> DelayedNetwork? {
-        let network: DelayedNetwork
-        do {
-            network = try DelayedNetwork(nodes: 3, delayMilliseconds: delay, in: folder)
-        } catch {
-            try Interruption.check()
-            report.omit(id, "networks cannot be made here: \(error)")
-            return nil
-        }
-        if let trip = try network.roundTrip(in: folder) {
-            Progress.line("\(id): a round trip between two nodes takes \(Unit.milliseconds.text(trip))")
-        }
-        return network
-    }
-
     /// Its network is gone when this returns: the next one has the same names.
     private func varyBatches(
         delay: Int,
@@ -233,7 +214,7 @@ struct ClusterCommand: ParsableCommand {
         }
         guard delay > 0 else { return try measure(Array(repeating: NodePlace(), count: 3), &report) }
         let id = "cluster.batches.*.\(delay)"
-        guard let network = try self.network(id, delay: delay, in: folder, &report) else { return }
+        guard let network = try DelayedNetwork.make(id, delay: delay, in: folder, &report) else { return }
         try network.hub.within { try measure(network.places, &report) }
     }
 

@@ -13,6 +13,7 @@ struct ThalwegBench: ParsableCommand {
             """,
         subcommands: [
             RunCommand.self, WaitingCommand.self, ReadsCommand.self, SoakCommand.self, RetentionCommand.self,
+            GroupsCommand.self,
             MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self,
         ],
         defaultSubcommand: RunCommand.self

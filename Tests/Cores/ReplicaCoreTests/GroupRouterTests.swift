@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test func `what several groups cannot do yet is refused, and done by one`() {
-        let deletion = Command.deleteResource(Key(group: 0, counter: 1))
+        let deletion = Command.createBatchOperation(.init(.delete))
         guard case .refused(let rejection) = Router().route(deletion) else {
             Issue.record("not refused")
             return

@@ -54,6 +54,7 @@ import Testing
             "linked form of a user task"
         ),
         (Models.extended("task", "id=\"x\"", "<zeebe:formDefinition formId=\"f\"/>"), "form of another element"),
+        (Models.extended("serviceTask", "id=\"x\"", #"<zeebe:taskDefinition type="=camunda.secrets.a"/>"#), "secret"),
     ].map { Fault(.unsupportedElement, $0.1, at: "x", $0.0, definitions: message) }
 
     static let flows: [Fault] = [

@@ -20,6 +20,24 @@ import Testing
         }
     }
 
+    @Test func `with several groups, a deletion is answered when no group starts the definition any more`() throws {
+        let cluster = try SeveralGroups(2)
+        _ = try cluster.deploy("timer-start-cycle")
+        try cluster.settle()
+        let key = try #require(
+            try cluster.groups[0].state.latestDefinition(processID: "timer-start-cycle", tenantID: defaultTenantID)
+        ).key
+
+        try cluster.send(.deleteResource(key), to: 0)
+        for _ in 1...2 { try cluster.deliver(except: 2) }
+        #expect(cluster.answers.count == 1)
+        #expect(try StateDump.timers(cluster.groups[1].state).isEmpty)
+        try cluster.settle()
+
+        #expect(cluster.answers.last?.answer == .done)
+        #expect(try cluster.groups.allSatisfy { try $0.state.definition(key)?.deletedAt != nil })
+    }
+
     @Test func `start events and timers of the version before come back`() throws {
         try scenario("message-start", "timer-start-cycle") { engine in
             let message = try engine.version(of: "message-start", [("isExecutable", "name=\"new\" isExecutable")])

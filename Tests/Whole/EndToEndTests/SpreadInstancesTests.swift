@@ -67,6 +67,24 @@ import Testing
         }
     }
 
+    @Test func `a definition is deleted from all groups, once no instance of it runs in any`() async throws {
+        try await TestServer.with { server in
+            try await server.start(["--groups", "3"])
+            try await server.deploy(Locations.example("one-task"))
+            let definition = try #require(try await server.search("process-definitions", "{}").first)
+            let deletion = HTTPRequest.post("/v2/resources/\(definition.text("processDefinitionKey"))/deletion", "{}")
+
+            for key in try await Self.create(3, at: server) {
+                #expect(try await server.send(deletion).status == 409)
+                #expect(try await server.send(.post("/v2/process-instances/\(key)/cancellation", "{}")).isSuccess)
+            }
+            #expect(try await server.send(deletion).status == 200)
+
+            let creation = HTTPRequest.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#)
+            for _ in 1...3 { #expect(try await server.send(creation).status == 404) }
+        }
+    }
+
     @Test func `whoever waits for jobs gets those of any group`() async throws {
         try await TestServer.with { server in
             try await server.start(["--groups", "3"])
@@ -100,9 +118,8 @@ import Testing
                 #expect(try await server.instanceState(key) == "COMPLETED")
             }
             #expect(groups == [1, 2])
-            let definition = try #require(try await server.search("process-definitions", "{}").first)
-            let key = definition.text("processDefinitionKey")
-            let refused = try await server.send(.post("/v2/resources/\(key)/deletion"))
+            let filter = #"{"filter":{"processDefinitionId":"message"}}"#
+            let refused = try await server.send(.post("/v2/process-instances/cancellation", filter))
             #expect(refused.status == 409 && refused.text.contains("2 groups of instances"), "\(refused)")
 
             try await server.stop()

@@ -38,13 +38,31 @@ enum ResourceRoutes {
         return try Response.bytes(file.content, contentType: "application/json").answering(call)
     }
 
+    /// With several groups of instances, only a search sees all that run.
+    private static func checkNothingRuns(of definition: Key, _ call: Call) async throws {
+        let view = View.processInstance
+        let filter = SearchFilter.all([
+            .compare(field: view.position("processDefinitionKey"), .equal, values: [.key(definition)]),
+            .compare(field: view.position("state"), .in, values: [.text("ACTIVE"), .text("SUSPENDED")]),
+        ])
+        let request = SearchRequest(view: view, filter: filter, limit: 1)
+        let page = try await call.queries { try await $0.search(request, consistency: $1) }
+        guard case .integer(let instance)? = page.rows.first?.values[0] else { return }
+        throw Call.rejected(.running(Key(instance), of: definition), Command.DeleteResource.name)
+    }
+
     @Sendable
     private static func delete(_ call: Call) async throws -> Response {
         let key = try call.key("resourceKey")
         let body = try call.object(allowed: ["operationReference", "deleteHistory"], isRequired: false)
         try body.checkOperationReference()
+        let deletesHistory = try body.bool("deleteHistory") ?? false
+        if await call.backend.status.clusterStatus().groups.count > 2 {
+            guard !deletesHistory else { throw Problem.unsupported("'deleteHistory' with several groups of instances") }
+            try await checkNothingRuns(of: key, call)
+        }
         var definition: ViewRow?
-        if try body.bool("deleteHistory") ?? false {
+        if deletesHistory {
             definition = try await call.queries { try await $0.row(.processDefinition, key: key, consistency: $1) }
         }
         // The history of a definition that is gone already can still be deleted.

@@ -18,7 +18,8 @@ extension Command.DeleteResource: EngineCommand, FieldCoded {
         try visitor.field("resourceKey", &key)
     }
 
-    package var place: CommandPlace { .single(group, "deleting a process definition") }
+    /// Where there are several groups of instances, none of them can decide it.
+    package var place: CommandPlace { .group(EngineGroups.cluster) }
     package var culprit: Culprit { .command(.command, name: "the deletion of resource \(key)") }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {

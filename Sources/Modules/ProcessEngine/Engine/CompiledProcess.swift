@@ -17,9 +17,10 @@ final class CompiledProcess {
     let joiningGateways: [Int: [Int]]
     /// For each scope: the positions of those among them that decide by themselves when they go on.
     let synchronizingGateways: [Int: [Int]]
-    /// For each activity that is done more than once: the element that holds its instances, and what one of them is.
+    /// The model's elements; in the place of an activity that is done more than once, what one of its instances is.
+    private let elements: [Element]
+    /// For each such activity: the element that holds its instances.
     private let loopBodies: [Int: Element]
-    private let loopInsides: [Int: Element]
     private let compensable: Set<Int>
     /// For each sub-process that undoes itself: the event sub-process inside that does so.
     let compensationSubProcesses: [Int: Int]
@@ -63,17 +64,26 @@ final class CompiledProcess {
         self.compensationSubProcesses = undoingThemselves
         let loops = model.elements.enumerated().filter { $0.element.loop != nil }
         self.loopBodies = Dictionary(uniqueKeysWithValues: loops.map { ($0.offset, $0.element.loopBody) })
-        self.loopInsides = Dictionary(uniqueKeysWithValues: loops.map { ($0.offset, $0.element.loopInside) })
+        self.elements = loops.isEmpty ? model.elements : model.elements.map { $0.loop == nil ? $0 : $0.loopInside }
     }
 
     /// Whether completing an element leaves something that can be undone: its own work, or work inside of it.
     func isCompensable(_ index: Int) -> Bool { compensable.contains(index) }
 
-    /// What instances of a kind do at a place of the model.
-    func element(_ index: Int, as kind: ElementKind) -> Element {
-        if kind == .adHocSubProcessInnerInstance { return model.elements[index].adHocInside }
-        guard !loopBodies.isEmpty else { return model.elements[index] }
-        return (kind == .multiInstanceBody ? loopBodies : loopInsides)[index] ?? model.elements[index]
+    /// What instances of a kind do at a place of the model. It is lent, because a copy counts a dozen references and
+    /// each step asks many times.
+    subscript(index: Int, as kind: ElementKind) -> Element {
+        @inline(__always) _read {
+            if kind == .adHocSubProcessInnerInstance || kind == .multiInstanceBody {
+                yield wrapper(index, as: kind)
+            } else {
+                yield elements[index]
+            }
+        }
+    }
+
+    private func wrapper(_ index: Int, as kind: ElementKind) -> Element {
+        kind == .multiInstanceBody ? loopBodies[index] ?? model.elements[index] : model.elements[index].adHocInside
     }
 
     /// The index of an element that the state names, so that the model must have it.

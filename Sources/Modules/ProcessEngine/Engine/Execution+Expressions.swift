@@ -45,8 +45,9 @@ private final class VariableLookup: FEELScope {
 extension Execution {
     /// The scopes an element instance sees, innermost first.
     func scopeChain(_ record: ElementInstanceRecord) throws -> [Key] {
-        var chain = [record.key]
-        var next = record.scopeKey
+        guard let outer = record.scopeKey else { return [record.key] }
+        var chain = [record.key, outer]
+        var next = outer == record.processInstanceKey ? nil : try state.elementInstance(outer)?.scopeKey
         while let scope = next {
             chain.append(scope)
             if scope == record.processInstanceKey { break }

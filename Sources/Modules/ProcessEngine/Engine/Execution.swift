@@ -48,6 +48,7 @@ package final class Execution {
         now = transaction.now
         environment = engine.environment
         definitions = engine.definitions
+        steps.reserveCapacity(8)
     }
 
     /// Does something and works off the steps that follow from it.
@@ -350,9 +351,13 @@ struct ActiveElement {
     /// Flows on their way to it that entering uses up.
     var consumedFlows: Int32 = 0
 
-    var element: Element { instance.process.element(index, as: record.kind) }
+    var element: Element {
+        @inline(__always) _read { yield instance.process[index, as: record.kind] }
+    }
     var key: Key { record.key }
-    var model: ProcessModel { instance.process.model }
+    var model: ProcessModel {
+        @inline(__always) _read { yield instance.process.model }
+    }
 
     /// Start events of the event sub-processes directly inside.
     var eventSubProcessStarts: [Int] {

@@ -145,7 +145,7 @@ extension Element {
 extension CompiledProcess {
     /// The events that instances of a kind wait for at a place of the model, or that interrupt them or go on beside.
     func awaitedEvents(of index: Int, as kind: ElementKind) -> [Int] {
-        let element = element(index, as: kind)
+        let element = self[index, as: kind]
         // What holds instances together has the place of the sub-process, but is not around its inside.
         let inside = kind.traits.role == .wrapper ? [] : eventSubProcessStarts[index] ?? []
         switch element.kind {

@@ -2,55 +2,62 @@ import Identifiers
 import Records
 
 extension Execution {
-    /// Takes a definition out of use. If it was the latest, the version before is the latest again and is started by
-    /// its events; version numbers are not given again (camunda8.md, section 2.17). The answer comes when the cluster
-    /// group knows as well, so that a deployment behind it makes a new version.
+    /// Takes a definition or a linked file out of use; version numbers are not given again (camunda8.md, section 2.17).
+    /// A single group of instances decides that itself, since it sees whether instances run. With several, group 0
+    /// does, and an instance that began at the last moment runs to its end. The answer comes when all groups know, so
+    /// that no creation behind it finds the definition, and a deployment makes a new version.
     func deleteResource(_ key: Key, request: RequestID) throws -> Answer? {
-        if let file = try state.fileVersion(key), file.deletedAt == nil {
-            try emit(DefinitionDeleted(key: key, time: now))
-            return try tellCluster(.deletion(key, at: now), request: request)
-        }
-        guard let definition = try state.definition(key), definition.deletedAt == nil else {
+        let isFile = try state.fileVersion(key).map { $0.deletedAt == nil } ?? false
+        guard try isFile || state.definition(key).map({ $0.deletedAt == nil }) ?? false else {
             throw Rejection(.notFound, "Expected a deployed definition or resource with key \(key), but there is none")
         }
-        if let instance = try state.activeInstance(of: key) {
-            throw Rejection(
-                .invalidState,
-                "Expected no running instances of process definition \(key) to delete it, but process instance "
-                    + "\(instance.key) runs; cancel it, migrate it or let it end"
-            )
+        if let instance = try state.activeInstance(of: key) { throw Rejection.running(instance.key, of: key) }
+        try withdraw(key, at: now)
+        let deletion = Transfer.deletion(key, at: now)
+        guard group != EngineGroups.cluster else {
+            transaction.receipt = .transfer(try tellAllGroups(awaitedBy: request) { _ in deletion })
+            return nil
         }
-        let latest = try state.latestDefinition(processID: definition.processID, tenantID: definition.tenantID)
-        try emit(DefinitionDeleted(key: key, time: now))
-        if latest?.key == key {
-            if let earlier = try state.latestDefinition(
-                processID: definition.processID,
-                tenantID: definition.tenantID
-            ) {
-                try openStartTriggers(of: earlier, replacing: definition)
-            } else {
-                try closeStartTriggers(of: key)
-            }
-        }
-        return try tellCluster(.deletion(key, at: now), request: request)
-    }
-
-    /// - Returns: nil, because the answer comes with the acknowledgement.
-    private func tellCluster(_ content: Transfer, request: RequestID) throws -> Answer? {
-        let target = EngineGroups.cluster
-        guard target != group else { return .done }
         transaction.receipt = .done
-        try emit(
-            TransferQueued(
-                OutboxRecord(
-                    targetGroup: target,
-                    sequence: try state.lastSequence(sentTo: target) + 1,
-                    content: content,
-                    awaitingRequest: request
-                )
-            )
+        let sequence = try state.lastSequence(sentTo: EngineGroups.cluster) + 1
+        let record = OutboxRecord(
+            targetGroup: EngineGroups.cluster,
+            sequence: sequence,
+            content: deletion,
+            awaitingRequest: request
         )
+        try emit(TransferQueued(record))
         release(.outgoing)
         return nil
+    }
+
+    /// Marks it as deleted in this group. If it was the latest version of a process, the one before is the latest again
+    /// and is started by its events.
+    func withdraw(_ key: Key, at time: GroupTime) throws {
+        guard group == EngineGroups.instances, let definition = try state.definition(key) else {
+            return try emit(DefinitionDeleted(key: key, time: time))
+        }
+        func latest() throws -> DefinitionRecord? {
+            try state.latestDefinition(processID: definition.processID, tenantID: definition.tenantID)
+        }
+        let wasLatest = try latest()?.key == key
+        try emit(DefinitionDeleted(key: key, time: time))
+        guard wasLatest else { return }
+        if let earlier = try latest() {
+            try openStartTriggers(of: earlier, replacing: definition)
+        } else {
+            try closeStartTriggers(of: key)
+        }
+    }
+}
+
+extension Rejection {
+    /// A definition is not deleted while an instance of it runs.
+    package static func running(_ instance: Key, of definition: Key) -> Rejection {
+        Rejection(
+            .invalidState,
+            "Expected no running instances of process definition \(definition) to delete it, but process instance "
+                + "\(instance) runs; cancel it, migrate it or let it end"
+        )
     }
 }

@@ -187,7 +187,7 @@ extension Execution {
                 for resource in resources { try emit(ResourceAdded(resource)) }
                 for file in files { try emit(FileVersionAdded(file)) }
             case .deletion(let key, let time):
-                try emit(DefinitionDeleted(key: key, time: time))
+                try withdraw(key, at: time)
                 // A group may have been added while this was on its way.
                 if group == EngineGroups.cluster, try state.instanceGroups().count > 1 {
                     try tellAllGroups { _ in transfer }

@@ -177,8 +177,8 @@ extension Execution {
         let element = plan.target.model.elements[place]
         try emit(ElementMigrated(key: record.key, elementID: element.id, name: element.name))
         if var job = try openListener(of: record), !UserTaskChangeRecord.isGlobal(place: job.listener) {
-            let place = plan.target.element(place, as: record.kind)
-                .place(ofListener: Int(job.listener), of: plan.source.element(index, as: record.kind))
+            let place = plan.target[place, as: record.kind]
+                .place(ofListener: Int(job.listener), of: plan.source[index, as: record.kind])
             if job.listener != Int32(place) {
                 job.listener = Int32(place)
                 try emit(JobChanged(job))

@@ -47,10 +47,31 @@ final class DelayedNetwork {
         self.carrier = DelayingSwitch(devices, delayNanoseconds: UInt64(delayMilliseconds) * 1_000_000)
     }
 
+    /// A network with so many milliseconds between three nodes; nil, and said under `id`, where none can be made.
+    static func make(
+        _ id: String,
+        delay: Int,
+        in folder: TemporaryFolder,
+        _ report: inout Report
+    ) throws -> DelayedNetwork? {
+        let network: DelayedNetwork
+        do {
+            network = try DelayedNetwork(nodes: 3, delayMilliseconds: delay, in: folder)
+        } catch {
+            try Interruption.check()
+            report.omit(id, "networks cannot be made here: \(error)")
+            return nil
+        }
+        if let trip = try network.roundTrip(in: folder) {
+            Progress.line("\(id): a round trip between two nodes takes \(Unit.milliseconds.text(trip))")
+        }
+        return network
+    }
+
     deinit { self.carrier.stop() }
 
     /// The round trip between two nodes in milliseconds, as `ping` finds it; nil without `ping`.
-    func roundTrip(in folder: TemporaryFolder) throws -> Double? {
+    private func roundTrip(in folder: TemporaryFolder) throws -> Double? {
         guard SystemText.tool("ping") != nil else { return nil }
         let text = try CommandResult.require(
             ["ip", "netns", "exec", self.places[0].namespace?.name ?? "", "ping", "-c", "5", "-i", "0.2", "-q"]

@@ -65,13 +65,21 @@ final class ThalwegCluster {
 
     let executable: String
     /// What nodes that are started are given beside the usual options.
-    private var serveOptions: [String] = []
+    private var serveOptions: [String]
     private let folder: TemporaryFolder
     private let path: String
     private(set) var nodes: [Node] = []
 
     /// Makes certificates and data folders for one node at each place, and starts them.
-    init(_ executable: String, in folder: TemporaryFolder, at places: [NodePlace]) throws {
+    /// - Parameter groups: of instances.
+    init(
+        _ executable: String,
+        in folder: TemporaryFolder,
+        at places: [NodePlace],
+        groups: Int = 1,
+        options: [String] = []
+    ) throws {
+        self.serveOptions = options
         self.executable = executable
         self.folder = folder
         self.path = folder.newPath("cluster")
@@ -86,6 +94,7 @@ final class ThalwegCluster {
             try self.makeCertificate(node)
             try self.command([
                 "cluster", "init", "--data", node.data, "--certs", node.certificates, "--members", members,
+                "--groups", "\(groups)",
             ])
         }
         for node in self.nodes { try self.start(node) }

@@ -14,6 +14,8 @@ enum EnginePart: String, CaseIterable {
     case cancellation
     /// Many instances, by a batch operation.
     case migration
+    /// One signal for many waiting instances.
+    case signal
 }
 
 /// What the engine alone can do: no server, no log, one thread.
@@ -39,6 +41,7 @@ struct EngineMeasurement {
             case .loops: for kind in self.kinds { try self.measureLoops(of: kind, folder, &report) }
             case .cancellation: try self.measureCancellation(folder, &report)
             case .migration: try self.measureMigration(folder, &report)
+            case .signal: try self.measureSignal(folder, &report)
             }
         }
     }
@@ -205,6 +208,25 @@ struct EngineMeasurement {
         self.addDetails(work, &measurement)
         report.add(measurement)
         self.add(work, "engine.migration.longest", "longest input of it", &report)
+    }
+
+    private func measureSignal(_ folder: TemporaryFolder, _ report: inout Report) throws {
+        let engine = try self.engine(folder)
+        let keys = try (0..<self.items).map { _ in try engine.start("listen") }
+        let work = try engine.measure {
+            try engine.send(.broadcastSignal("go", variables: VariableDocument(), tenantID: defaultTenantID))
+            try engine.goOn()
+        }
+        if try keys.contains(where: engine.isActive) { throw BenchError("Expected the signal to reach all instances") }
+        var measurement = Measurement(
+            id: "engine.signal",
+            title: "a signal that ends \(keys.count) waiting instances",
+            value: work.seconds * 1e3,
+            unit: .milliseconds
+        )
+        self.addDetails(work, &measurement)
+        report.add(measurement)
+        self.add(work, "engine.signal.longest", "longest input of it", &report)
     }
 
     // MARK: Numbers

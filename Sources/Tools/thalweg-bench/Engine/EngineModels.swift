@@ -11,8 +11,12 @@ enum EngineModels {
         \(LoopKind.allCases.map { process($0.rawValue, $0.activity, inside: ["\($0)-each"]) }.joined(separator: "\n"))
         \(chain("choices", condition: "=amount &gt; 100 and customer.kind = &quot;new&quot;"))
         \(chain("passes", condition: nil))
+        \(process("listen", signalCatch, inside: ["wait"]))<signal id="go" name="go"/>
         </definitions>
         """
+
+    private static let signalCatch =
+        "<intermediateCatchEvent id=\"wait\"><signalEventDefinition signalRef=\"go\"/></intermediateCatchEvent>"
 
     fileprivate static let job = "<extensionElements><zeebe:taskDefinition type=\"work\"/></extensionElements>"
 
