@@ -23,7 +23,8 @@ final class RequestDesk: Sendable {
         case letRead(CheckedContinuation<Bool, Never>, Bool)
         case forward(Caller, journey: UInt64, to: NodeID, ForwardedErrand, RequestTicket)
         case withdraw(RequestTicket)
-        case pass(InternalCommand, to: NodeID)
+        /// Nobody waits for a word of it.
+        case tell(ForwardedRequest, to: NodeID)
     }
 
     private struct State {
@@ -129,7 +130,8 @@ final class RequestDesk: Sendable {
             case .abandon(let id): mailbox.post(.abandoned(id))
             case .transferLeadership(let node): mailbox.post(.transferLeadership(to: node))
             case .takeBack(let command), .schedule(let command): mailbox.post(.scheduled(command))
-            case .pass(let command, let node): deliveries.append(.pass(command, to: node))
+            case .pass(let command, let node): deliveries.append(.tell(.schedule(group: group, command), to: node))
+            case .dismiss(let id, let node): deliveries.append(.tell(.dismiss(group: group, id), to: node))
             case .ask(let id): mailbox.post(.read(id))
             case .forward(let caller, let journey, let node, let errand):
                 let ticket = RequestTicket()
@@ -157,9 +159,8 @@ final class RequestDesk: Sendable {
         case .forward(let caller, let journey, let node, let errand, let ticket):
             forward(errand, to: node, as: ticket) { [self] in take(.returned(caller, journey: journey, $0)) }
         case .withdraw(let ticket): link?.cancel(ticket)
-        case .pass(let command, let node):
-            let payload = ForwardedRequest.schedule(group: group, command).encoded()
-            link?.ask(payload, of: node, timeout: .seconds(5), as: RequestTicket()) { _ in }
+        case .tell(let request, let node):
+            link?.ask(request.encoded(), of: node, timeout: .seconds(5), as: RequestTicket()) { _ in }
         }
     }
 

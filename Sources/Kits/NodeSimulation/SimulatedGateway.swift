@@ -199,6 +199,7 @@ final class SimulatedGateway {
         case .ask(let id): self.give(.read(id), host, group)
         case .forward(let caller, let number, let node, let errand):
             self.journeys.begin(Journey(caller, number, from: host, group.number, to: self.world.host(node)), errand)
+        case .dismiss(let id, let node): self.journeys.dismiss(id, at: node, group.number, from: host)
         case .withdraw(let caller): self.journeys.withdraw(caller)
         case .answer(let caller, let outcome):
             switch self.waiters.removeValue(forKey: caller) {

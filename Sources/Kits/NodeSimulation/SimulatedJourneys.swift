@@ -148,6 +148,16 @@ final class SimulatedJourneys {
         self.world.carry(from: journey.origin.id, to: journey.target.id) { [unowned self] in self.leave(journey) }
     }
 
+    /// The other node is told that the caller has left; the journey goes on.
+    func dismiss(_ id: RequestID, at node: NodeID, _ number: GroupID, from host: SimulatedHost) {
+        let target = self.world.host(node)
+        self.world.carry(from: host.id, to: node) { [unowned self] in
+            self.world.plan(on: target, after: 0) { [unowned self] in
+                if let group = target.group(number) { self.gateway.take(.dismissed(id), at: target, group) }
+            }
+        }
+    }
+
     private func leave(_ journey: Journey) {
         guard journey.isTargetAlive else { return }
         self.world.plan(on: journey.target, after: 0) { [unowned self] in

@@ -60,6 +60,7 @@ private struct Conversation {
         case "forwarded":
             let caller = try words.number()
             return .forwarded(caller, try Self.other(try words.number(), &words))
+        case "dismissed": return .dismissed(try Self.id(&words))
         case "brought": return .brought(.returnJob(Key(Int64(try words.number())), activation: 1))
         case "back": return .returned(try words.number(), journey: try words.number(), try Self.outcome(&words))
         case "answered": return .answered(try Self.id(&words), try Self.outcome(&words))
@@ -203,6 +204,7 @@ extension Conversation {
         case .forward(let caller, let journey, let node, let errand):
             "forward \(text(errand.id)) for \(caller) to \(node), journey \(journey), \(errand.timeout) ms left, "
                 + "open from \(errand.lowestOpen)"
+        case .dismiss(let id, let node): "dismiss \(text(id)) at \(node)"
         case .withdraw(let caller): "withdraw \(caller)"
         case .answer(let caller, let outcome): "answer \(caller): \(text(outcome))"
         case .letRead(let caller, let may): may ? "let \(caller) read" : "do not let \(caller) read"

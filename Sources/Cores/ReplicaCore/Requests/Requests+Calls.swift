@@ -106,6 +106,9 @@ extension Requests {
 
     mutating func returned(_ caller: Caller, _ journey: UInt64, _ outcome: RequestOutcome) {
         if wishes[caller] != nil { return heard(caller, journey, outcome) }
+        if !orphans.isEmpty, orphans.remove(journey) != nil, case .answered(let answer) = outcome {
+            for command in answer.takingBack { pass(command) }
+        }
         guard case .away(journey: journey, to: _)? = calls[caller]?.place else { return }
         conclude(caller, outcome)
     }
@@ -156,7 +159,7 @@ extension Requests {
             let instance = stopWaiting(caller, for: call.id)
             end(caller, Self.farewell(emptyAnswer, instance ?? call.uncertainty?.instance))
         case .away:
-            act(.withdraw(caller))
+            withdrawForGood(caller, call)
             end(caller, Self.farewell(emptyAnswer, call.uncertainty?.instance))
         }
     }
@@ -170,9 +173,18 @@ extension Requests {
             let instance = stopWaiting(caller, for: call.id)
             conclude(caller, .unknown(reason: Self.tooLate, instance: instance))
         case .away(_, let node):
-            act(.withdraw(caller))
+            withdrawForGood(caller, call)
             conclude(caller, .unknown(reason: "node \(node) did not answer in time"))
         }
+    }
+
+    /// Ends the journey of a call that will not be sent again. Jobs may be on their way back already; nobody would get
+    /// them before their timeout, so the answer is still waited for. A client that named the request may ask again.
+    private mutating func withdrawForGood(_ caller: Caller, _ call: Call) {
+        guard case .away(let journey, let node) = call.place, call.errand.emptyAnswer != nil, call.id.lane != .client
+        else { return act(.withdraw(caller)) }
+        orphans.insert(journey)
+        act(.dismiss(call.id, at: node))
     }
 
     /// The node stops.

@@ -87,6 +87,8 @@ package struct Requests: Sendable {
     var questions: [ReadSource: ReadQuestions]
     var lanes: [RequestLane: OpenSubmissions]
     var lastJourney: UInt64 = 0
+    /// Journeys whose callers are gone, and which may still bring something that has to be given back.
+    var orphans: Set<UInt64> = []
     /// No deadline of a call or a guest is earlier.
     var nextDeadline = WallTime.max
     /// When calls are taken back that are still with a former leader.
@@ -132,6 +134,8 @@ package struct Requests: Sendable {
         case .read(let caller, let source, let timeout): read(caller, source, timeout: timeout)
         case .left(let caller): leave(caller)
         case .forwarded(let guest, let forwarded): receive(guest, forwarded)
+        case .dismissed(let id):
+            for guest in waiting[id]?.callers ?? [] where guests[guest] != nil { leave(guest) }
         case .brought(let command): pass(command)
         case .returned(let caller, let journey, let outcome): returned(caller, journey, outcome)
         case .answered(let id, let outcome): answered(id, outcome)
@@ -249,7 +253,7 @@ package struct Requests: Sendable {
     }
 
     /// Takes what another group has to whoever leads this one. What is lost comes again.
-    private mutating func pass(_ command: InternalCommand) {
+    mutating func pass(_ command: InternalCommand) {
         if isAlone || leader == node {
             act(.schedule(command))
         } else if let leader {

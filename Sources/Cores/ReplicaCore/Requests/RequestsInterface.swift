@@ -63,6 +63,8 @@ package enum RequestsInput: Sendable {
 
     /// Another node asks for something, and waits.
     case forwarded(Requests.Caller, ForwardedErrand)
+    /// Another node's caller has left this request. That node still listens for the last word.
+    case dismissed(RequestID)
     /// Another group has something for this one, and repeats it until it is acknowledged.
     case brought(InternalCommand)
     /// What came of the journey with this number, by the other node or by the network.
@@ -119,6 +121,8 @@ package enum RequestsAction: Hashable, Sendable {
     case forward(Requests.Caller, journey: UInt64, to: NodeID, ForwardedErrand)
     /// Nobody waits for what comes of the caller's journey any more: the other node is to know.
     case withdraw(Requests.Caller)
+    /// Tell the other node that the request's caller has left, and still say what came of its journey.
+    case dismiss(RequestID, at: NodeID)
     /// The caller's last word; its number is free of everything then.
     case answer(Requests.Caller, RequestOutcome)
     /// The same for one who wants to read: whether it may.

@@ -16,6 +16,8 @@ enum ForwardedRequest: Hashable, Sendable {
     case errand(group: GroupID, ForwardedErrand)
     /// The leader of the sending group hands something over; not answered with a result.
     case schedule(group: GroupID, InternalCommand)
+    /// The caller of an errand has left; not answered with a result.
+    case dismiss(group: GroupID, RequestID)
     /// The sender takes a backup; answered with a `ReplicaExcerpt`.
     case excerptWanted(group: GroupID, ExcerptRequest)
     /// The sender's site and election priority; not answered with a result.
@@ -59,6 +61,10 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(UInt8(1))
             writer.write(group)
             command.write(to: &writer)
+        case .dismiss(let group, let id):
+            writer.write(UInt8(12))
+            writer.write(group)
+            id.write(to: &writer)
         case .excerptWanted(let group, let request):
             writer.write(UInt8(50))
             writer.write(group)
@@ -199,6 +205,7 @@ enum ForwardedRequest: Hashable, Sendable {
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
+        case 12: self = .dismiss(group: group, try RequestID(from: &reader))
         case 50: self = .excerptWanted(group: group, try ExcerptRequest(decoding: reader.byteArray()))
         case 51: self = .labels(try NodeLabels(from: &reader))
         default: throw DecodingFailure("Expected a known kind of request, but got \(kind)")

@@ -48,6 +48,9 @@ struct PeerRequests: Sendable {
         case .schedule(let group, let command):
             groups.post(group, .scheduled(command))
             incoming.reply(ForwardedAnswer.encode(.done))
+        case .dismiss(let group, let id):
+            groups[group]?.requests.tell(.dismissed(id))
+            incoming.reply(ForwardedAnswer.encode(.done))
         case .excerptWanted(let group, let request): Task { await replicas.answer(request, group, to: incoming) }
         case .labels(let labels):
             sites.note(labels, of: incoming.peer)
