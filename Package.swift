@@ -312,8 +312,8 @@ let package = Package(
         .target(
             name: "NodeSimulation",
             dependencies: [
-                "BPMNModel", "BPMNParsing", "Identifiers", "InstalledModules", "Linearizability", "Outcomes",
-                "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SQLite",
+                "Alarms", "BPMNModel", "BPMNParsing", "Health", "Identifiers", "InstalledModules", "Linearizability",
+                "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SQLite",
                 "SimulatedDisk", "Simulation", "StateStore",
             ],
             path: "Sources/Kits/NodeSimulation",

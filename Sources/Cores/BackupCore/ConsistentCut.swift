@@ -49,16 +49,24 @@ package struct ConsistentCut: Sendable {
         let links = steps.keys.filter { bounds[$0.source] != nil && bounds[$0.target] != nil }
             .sorted { ($0.source, $0.target) < ($1.source, $1.target) }
         var ends = bounds.mapValues(\.upperBound)
+        // Ends only move back, so each step is dropped at most once.
+        var remaining = steps.mapValues { $0.mapValues { $0[...] } }
+        func reached(_ stage: Stage, _ link: Link) -> ArraySlice<Step> {
+            guard var kept = remaining[link]?[stage] else { return [] }
+            let end = ends[stage == .received ? link.target : link.source] ?? .zero
+            while let last = kept.last, last.index > end { kept.removeLast() }
+            remaining[link]?[stage] = kept
+            return kept
+        }
         // Every round but the last moves an end back.
         while true {
             let before = ends
             var gaps: [Gap] = []
             for link in links {
                 for (cause, effect) in [(Stage.sent, Stage.received), (.received, .acknowledged)] {
-                    let allowed = reached(cause, link, ends).last?.sequence ?? 0
-                    let effects = reached(effect, link, ends)
-                    guard let last = effects.last, last.sequence > allowed else { continue }
-                    let first = effects[Self.count(of: effects) { $0.sequence <= allowed }]
+                    let allowed = reached(cause, link).last?.sequence ?? 0
+                    let ahead = reached(effect, link).reversed().prefix { $0.sequence > allowed }
+                    guard let last = ahead.first, let first = ahead.last else { continue }
                     let group = effect == .received ? link.target : link.source
                     ends[group] = max(first.index.previous, bounds[group]?.lowerBound ?? .zero)
                     gaps.append(Gap(link: link, missing: cause, sequences: allowed + 1...last.sequence))
@@ -66,21 +74,5 @@ package struct ConsistentCut: Sendable {
             }
             if ends == before { return (ends, gaps) }
         }
-    }
-
-    private func reached(_ stage: Stage, _ link: Link, _ ends: [GroupID: LogIndex]) -> ArraySlice<Step> {
-        let all = steps[link]?[stage] ?? []
-        let end = ends[stage == .received ? link.target : link.source] ?? .zero
-        return all.prefix(Self.count(of: all[...]) { $0.index <= end })
-    }
-
-    /// The length of the prefix that meets a condition, by bisection.
-    private static func count(of steps: ArraySlice<Step>, while holds: (Step) -> Bool) -> Int {
-        var (low, high) = (0, steps.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if holds(steps[middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low
     }
 }

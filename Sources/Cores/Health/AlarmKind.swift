@@ -51,7 +51,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .siteLost: "Check power and network at the site. Do not restart nodes at the other sites."
         case .quorumLost: "Bring the missing nodes back with their disks; the cluster then resumes by itself."
         case .noLeader: "Run 'thalweg top' and look for disk or clock alarms that keep nodes from leading."
-        case .singleCopy: "Leave that node running, take a backup from it, and bring another node back."
+        case .singleCopy: "Leave that node running, and bring another node back with its disk."
         case .replicaLag: "Check the node's disk and network, and send clients to other nodes meanwhile."
         case .diskStalled: "Check the disk with 'dmesg' and 'iostat -x 1'."
         case .diskSpace: "Free some space or enlarge the volume. Never delete files inside the data folder."

@@ -105,7 +105,7 @@ package struct HealthMonitor: Sendable {
         let node = picture.observer
         let others = facts.members.map { $0.node }.filter { $0 != node }
         detector.observe(others, links: facts.links, now: awake)
-        watchdog.observe(facts.openWrites, now: awake)
+        watchdog.observe(facts, now: awake)
         var own = Heartbeat()
         own.version = facts.version
         own.supportedLevel = facts.supportedLevel

@@ -59,6 +59,8 @@ package struct NodeFacts: Sendable {
     package var supportedLevel: UInt64 = 1
     /// For each group that is writing to the log, a number that differs from write to write.
     package var openWrites: [GroupID: UInt64] = [:]
+    /// The same for the write that tests the disk of a node with nothing to log.
+    package var openProbe: UInt64?
     package var disk: (available: UInt64, total: UInt64)?
     package var isRefusingCommands = false
     package var isReplicationPaused = false

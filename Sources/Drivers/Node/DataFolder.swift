@@ -83,7 +83,10 @@ package final class DataFolder: Sendable {
     }
 
     /// Bytes that can still be written, and bytes in all, of the file system.
-    package func space() -> (available: UInt64, total: UInt64)? {
+    package func space() -> (available: UInt64, total: UInt64)? { Self.space(at: path) }
+
+    /// The same for the file system of any path.
+    static func space(at path: String) -> (available: UInt64, total: UInt64)? {
         var facts = statvfs()
         guard statvfs(path, &facts) == 0 else { return nil }
         let block = UInt64(facts.f_frsize)

@@ -64,6 +64,13 @@ func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
     thread.start()
 }
 
+/// Runs blocking work on a new thread. A disk that hangs must not take a thread from a shared pool.
+func offload<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+    try await withCheckedThrowingContinuation { continuation in
+        startThread("file-work") { continuation.resume(with: Result { try work() }) }
+    }
+}
+
 extension Duration {
     /// In whole milliseconds; very much for what does not fit.
     var milliseconds: Int64 {

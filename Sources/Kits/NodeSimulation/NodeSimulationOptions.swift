@@ -52,6 +52,8 @@ struct NodeSimulationOptions: Sendable {
     var hasRunaway: Bool
     /// Whether there is an instance whose timer ends every process that triggers it.
     var hasTrap: Bool
+    /// Whether nodes watch each other and keep alarms, which takes the group of definitions.
+    var hasAlarms = false
     /// How likely each kind of fault is, relative to the others.
     var weights: [(kind: FaultKind, weight: Int)]
 
@@ -94,6 +96,7 @@ struct NodeSimulationOptions: Sendable {
         self.compressesEvents = Self.isChosen(seed, by: 0x0DE5_0000_2517_0004)
         let isAlone = Self.isChosen(seed, by: 0x0DE5_0000_A10E_008C)
         if isAlone, !scenario.disabledFaults.contains(.alone) { self.beAlone() }
+        if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) { (self.hasAlarms, self.hasClusterGroup) = (true, true) }
         if self.hasClusterGroup, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
     }
 
@@ -172,6 +175,9 @@ extension FaultKind {
     /// The run is that of a server that is alone; not a fault, but counted like one. Without it the seed has the
     /// cluster that it would have otherwise.
     static let alone = Self("alone")
+
+    /// A notification about an alarm has arrived; not a fault, but counted like one.
+    static let notified = Self("notified")
 
     /// What takes other nodes: to be cut off from, to join, or to give back what is damaged.
     static let ofClusters: Set<FaultKind> = [

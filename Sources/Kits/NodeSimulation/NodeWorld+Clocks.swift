@@ -39,7 +39,7 @@ extension NodeWorld {
         for group in host.groups { self.gateway.take(.trouble(verdict.trouble), at: host, group) }
     }
 
-    private func object(_ objection: RightToLead.Objection, isRaised: Bool, to host: SimulatedHost) {
+    func object(_ objection: RightToLead.Objection, isRaised: Bool, to host: SimulatedHost) {
         guard let mayLead = host.right.set(objection, isRaised: isRaised) else { return }
         for group in host.groups { self.step(host, group, [.mayLead(mayLead)]) }
     }

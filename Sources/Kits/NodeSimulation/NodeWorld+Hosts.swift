@@ -57,6 +57,7 @@ extension NodeWorld {
         self.gateway.planTicks(host)
         self.beginClocks(host)
         self.watchSpace(of: host)
+        if self.options.hasAlarms { self.health.begin(on: host) }
     }
 
     /// Ends a node by a power cut, or only its process, and plans its next start.
@@ -213,6 +214,7 @@ extension NodeWorld {
             inputs = goesOn ? group.takeWaiting().map { .replica($0) } : []
         }
         self.tellOfLeader(host, group)
+        if self.options.hasAlarms { self.health.readAlarms(of: group) }
         self.planWake(host, group)
     }
 

@@ -45,6 +45,7 @@ final class NodeWorld: SimulatedWorld {
     private(set) lazy var clients = SimulatedClients(self)
     private(set) lazy var operators = SimulatedOperator(self)
     private(set) lazy var placement = SimulatedPlacement(self)
+    private(set) lazy var health = SimulatedHealth(self)
 
     private init(_ options: NodeSimulationOptions) {
         self.options = options
@@ -88,6 +89,7 @@ final class NodeWorld: SimulatedWorld {
         let world = NodeWorld(options)
         world.runFaultyPhase()
         if world.report.violations.isEmpty { world.runHealingPhase() }
+        if world.report.violations.isEmpty, options.hasAlarms { world.health.checkAtTheEnd() }
         world.finish()
         return world.report
     }
@@ -154,6 +156,7 @@ final class NodeWorld: SimulatedWorld {
         self.queue = EventQueue()
         for host in self.hosts { host.crash(.losesNothing) }
         self.gateway.clear()
+        self.health.clear()
     }
 
     private var summary: String {
@@ -190,8 +193,9 @@ final class NodeWorld: SimulatedWorld {
         }
     }
 
+    /// - Returns: whether it was done before `end`.
     @discardableResult
-    private func run(until end: Int, _ isDone: () -> Bool) -> Bool {
+    func run(until end: Int, _ isDone: () -> Bool) -> Bool {
         var world = self
         return world.runEvents(until: end) { _ in isDone() }
     }

@@ -1,3 +1,4 @@
+import Alarms
 import Identifiers
 import InstalledModules
 import Outcomes
@@ -92,7 +93,8 @@ final class SimulatedGateway {
         }
     }
 
-    private func submit(
+    /// The same to a group that is known.
+    func submit(
         _ command: Command,
         to number: GroupID,
         key: String?,
@@ -302,6 +304,8 @@ final class SimulatedGateway {
 
     private func check(_ answer: Answer, _ request: RequestedCommand, _ events: EventModel) {
         if case .rejected = answer { return }
+        // It leaves no receipt.
+        if request.command.as(ChangeAlarms.self) != nil { return }
         if answer.instanceOfLostResult != nil { return }
         if let jobs = answer.activatedJobs {
             for job in jobs where events.jobs[job.key]?.activations.count ?? 0 < Int(job.activation) {

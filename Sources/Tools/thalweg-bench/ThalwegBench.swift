@@ -13,7 +13,7 @@ struct ThalwegBench: ParsableCommand {
             """,
         subcommands: [
             RunCommand.self, WaitingCommand.self, ReadsCommand.self, SoakCommand.self, RetentionCommand.self,
-            MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self,
+            MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self, RecoveryCommand.self,
         ],
         defaultSubcommand: RunCommand.self
     )

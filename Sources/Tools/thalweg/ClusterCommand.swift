@@ -146,11 +146,16 @@ struct ClusterJoinCommand: AsyncParsableCommand {
     @Flag(help: "Let the node ask for its vote by itself, once it has caught up.")
     var voter = false
 
+    @Flag(help: "For a standby site: receive everything and never vote. Needs a cluster with one group of instances.")
+    var standby = false
+
     func validate() throws {
-        if promote, voter { throw ValidationError("Expected either --promote or --voter, but got both.") }
+        guard [promote, voter, standby].count(where: { $0 }) <= 1 else {
+            throw ValidationError("Expected one of --promote, --voter and --standby, but got several.")
+        }
     }
 
-    func run() async throws { try await options.join(waitsToPromote: promote, asVoter: voter) }
+    func run() async throws { try await options.join(waitsToPromote: promote, asVoter: voter, asStandby: standby) }
 }
 
 /// `cluster replace`: removes lost members and joins in their place.
@@ -189,7 +194,12 @@ struct JoinOptions: ParsableArguments {
 
     @OptionGroup var common: CommonOptions
 
-    func join(waitsToPromote: Bool = false, asVoter: Bool, replacing lost: [Int] = []) async throws {
+    func join(
+        waitsToPromote: Bool = false,
+        asVoter: Bool,
+        asStandby: Bool = false,
+        replacing lost: [Int] = []
+    ) async throws {
         let identity = try format.identity()
         let own = try FormatOptions.address(address, "--address")
         let listen = try format.listenAddress()
@@ -203,7 +213,7 @@ struct JoinOptions: ParsableArguments {
         guard !lost.contains(Int(clamping: identity.nodeID)) else {
             throw ValidationError("Expected a certificate with a new node id, but got that of node \(identity.nodeID).")
         }
-        (wish.promotesItself, wish.replaces) = (asVoter, lost)
+        (wish.promotesItself, wish.isStandby, wish.replaces) = (asVoter, asStandby, lost)
         try await common.join(wish, dataFolder: format.data) { members, groups in
             let settings = try ClusterSettings(
                 joiner: identity.nodeID,

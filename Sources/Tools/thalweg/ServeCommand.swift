@@ -170,11 +170,12 @@ struct ServeCommand: AsyncParsableCommand {
                     + "node from the cluster and let it join anew under another id (thalweg cluster join)"
             )
         }
+        let stop = StopRequest(logger: logger)
         if stopAtEndOfInput { ServeCommand.watchInput() }
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
-        try await serve(configuration, logger: logger)
+        try await serve(configuration, until: stop, logger: logger)
     }
 
     private static let scanBounds = 1...86_400
@@ -226,7 +227,7 @@ struct ServeCommand: AsyncParsableCommand {
         )
     }
 
-    private func serve(_ configuration: NodeConfiguration, logger: Logger) async throws {
+    private func serve(_ configuration: NodeConfiguration, until stop: StopRequest, logger: Logger) async throws {
         let (data, host) = (data, host)
         let api = try access.configuration(host: host, port: port)
         let node: ThalwegNode
@@ -249,6 +250,7 @@ struct ServeCommand: AsyncParsableCommand {
                 let url = "\(api.tls == nil ? "http" : "https")://\(shownHost):\(port)"
                 print("thalweg \(ThalwegVersion.current) is listening on \(url) (data in \(data))")
                 fflush(nil)
+                stop.serverListens()
             }
         )
         let group = ServiceGroup(
@@ -258,10 +260,13 @@ struct ServeCommand: AsyncParsableCommand {
                     .init(service: server), .init(service: Reload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
                 ],
-                gracefulShutdownSignals: [.sigterm, .sigint],
                 logger: logger
             )
         )
+        Task {
+            for await _ in stop.due {}
+            await group.triggerGracefulShutdown()
+        }
         do {
             try await group.run()
             await node.stop()

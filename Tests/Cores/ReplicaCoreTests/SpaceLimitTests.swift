@@ -33,6 +33,12 @@ import Testing
         #expect(limit.look(available: 320 << 20, total: Self.large) == nil)
     }
 
+    @Test func `no snapshot is fetched while replication is paused, nor one that would pause it`() {
+        #expect(!SpaceLimit.admits(0, available: 127 << 20, total: Self.large))
+        #expect(SpaceLimit.admits(872 << 20, available: 1_000 << 20, total: Self.large))
+        #expect(!SpaceLimit.admits(873 << 20, available: 1_000 << 20, total: Self.large))
+    }
+
     @Test func `of a small disk an eighth must be free`() {
         var limit = SpaceLimit()
         #expect(limit.look(available: 10 << 20, total: 80 << 20) == nil)

@@ -276,6 +276,22 @@ private let both: [String: [UInt8]] = [
         #expect(FileManager.default.contents(atPath: "\(receiving.folder)/history-0.db") == Data(history.contents))
     }
 
+    @Test func `a snapshot for which the disk has no room is declined before a byte is fetched`() async throws {
+        let (senders, receiving) = (Senders(both), Receiving())
+        defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
+        var message = try offer("a", by: 1, term: 1, index: 9, [state, history])
+        guard case .snapshot(var snapshot) = message.body else { return }
+        var manifest = try SnapshotOffer(decoding: snapshot.data).manifest
+        manifest.files[1].byteCount = 1 << 60
+        snapshot.data = try SnapshotOffer(id: "a", manifest: manifest).encoded()
+        message.body = .snapshot(snapshot)
+
+        senders.makeReceiver().offered(message, to: receiving.runner, in: receiving.folder)
+
+        while senders.declined.isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+        #expect(senders.asked.isEmpty)
+    }
+
     @Test func `what cannot be fetched is declined, and kept for the next offer of the same`() async throws {
         let (senders, receiving) = (Senders(both), Receiving())
         defer { try? FileManager.default.removeItem(atPath: receiving.folder) }

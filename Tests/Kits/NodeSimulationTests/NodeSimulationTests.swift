@@ -54,6 +54,20 @@ import Testing
         #expect(report.commands.ok > 0)
     }
 
+    /// Seeds in which nodes watch each other. At the end one of them crashes, which must be told, as must its return.
+    static let withAlarms: [UInt64] = [32, 36, 59, 61]
+
+    @Test func `alarms are raised, told and cleared over the real consensus`() {
+        var total = ScenarioReport(seed: 0)
+        for seed in Self.withAlarms {
+            let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
+            #expect(report.violations == [], "SEED=\(seed)")
+            total.add(report)
+        }
+
+        #expect(total.faults[FaultKind("notified")] ?? 0 >= 2 * Self.withAlarms.count)
+    }
+
     /// Acknowledged before the sync, and never synced at all: no other node has what is lost.
     @Test(arguments: [Defect.answersBeforeCommit, .noSync]) func `a server that is alone shows what it has lost`(
         defect: Defect

@@ -53,6 +53,43 @@ private struct World {
         #expect(world.kinds == [.lost])
     }
 
+    @Test(arguments: [(9.0, false), (10.0, true), (19.0, true), (21.0, false)])
+    func `a missing instance is excused only within the announced time`(answered: Double, isExcused: Bool) {
+        var world = World()
+        world.ledger.losses = [AnnouncedLoss(since: [0: 10, 1: 0], until: 20)]
+        world.ledger.instances["run-timer-1"]?.creation = Acknowledgement(sent: answered - 0.5, answered: answered)
+        (world.records.instances["100"], world.records.instancesByID["run-timer-1"]) = (nil, nil)
+
+        let tally = world.ledger.excuseLosses(shownBy: world.records)
+
+        #expect(tally == AnnouncedLoss.Tally(instances: isExcused ? 1 : 0))
+        #expect(world.kinds == (isExcused ? [] : [.lost]))
+    }
+
+    @Test(arguments: [(25.0, true), (15.0, false)])
+    func `a job may be completed again only in the new cluster`(sent: Double, isExcused: Bool) {
+        var world = World()
+        world.ledger.losses = [AnnouncedLoss(since: [0: 10], until: 20)]
+        world.ledger.jobs[0].acknowledgement = Acknowledgement(sent: 11, answered: 12)
+        world.ledger.jobs.append(world.ledger.jobs[0])
+        world.ledger.jobs[world.ledger.jobs.count - 1].acknowledgement = Acknowledgement(sent: sent, answered: sent)
+
+        _ = world.ledger.excuseLosses(shownBy: world.records)
+
+        #expect(world.kinds == (isExcused ? [] : [.doubled]))
+    }
+
+    @Test func `what was begun after the restored moment must not be there`() {
+        var world = World()
+        world.ledger.losses = [AnnouncedLoss(since: [0: 10], until: 20, isWanted: true)]
+        world.ledger.instances["run-timer-1"]?.began = 12
+        world.ledger.instances["run-timer-1"]?.creation = Acknowledgement(sent: 12, answered: 13)
+
+        _ = world.ledger.excuseLosses(shownBy: world.records)
+
+        #expect(world.ledger.violations.count == 1)
+    }
+
     @Test func `an instance that is there twice is doubled`() {
         var world = World()
         world.records.instancesByID["run-timer-1"] = ["100", "777"]
@@ -166,10 +203,10 @@ private struct World {
 
     @Test func `a key that was given out twice is noticed at once`() {
         let ledger = Ledger()
-        ledger.begin("a", .timer)
-        ledger.begin("b", .timer)
-        ledger.created("a", key: "1")
-        ledger.created("b", key: "1")
+        ledger.begin("a", .timer, at: 0)
+        ledger.begin("b", .timer, at: 0)
+        ledger.created("a", key: "1", Acknowledgement(sent: 0, answered: 1))
+        ledger.created("b", key: "1", Acknowledgement(sent: 0, answered: 1))
 
         #expect(ledger.snapshot.violations.count == 1)
     }

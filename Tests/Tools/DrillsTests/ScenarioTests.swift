@@ -65,6 +65,9 @@ import Testing
 
     @Test(arguments: [
         ("name: kill-leader", "nome: kill-leader", 1, "nome"),
+        ("duration: 60s", "duration: 60s\nsites: [{name: north, nodes: 2}]", 5, "the 3 nodes"),
+        ("target: leader", "target: site north", 9, "'sites'"),
+        ("fault: kill", "fault: restore", 9, "no registers"),
         ("name: kill-leader", "name: Kill Leader", 1, "lower-case"),
         ("duration: 60s", "duration: sixty", 4, "duration"),
         ("duration: 60s", "duration: 60", 4, "duration"),

@@ -78,6 +78,12 @@ struct AlarmChannelTests {
                 ["curl", "-sN", "--noproxy", "*", "\(server.url)/thalweg/v1/alarms/stream"],
                 errors: streamed
             )
+            let watched = "\(server.folder)/watch"
+            let watch = try ChildProcess(
+                [Locations.binary, "alarms", "--watch", "--server", server.url],
+                errors: watched
+            )
+            defer { watch.kill() }
             try await server.deploy(Locations.example("timer"))
             try await server.deploy(Locations.example("one-task"))
             _ = try await server.create("one-task")
@@ -90,6 +96,9 @@ struct AlarmChannelTests {
                     let ids = receivers.received(at: place).map { $0.text("id") }
                     return Set(ids).count < ids.count ? true : nil
                 }
+            }
+            _ = try await eventually("a line of --watch", within: .seconds(60)) {
+                Files.text(watched)?.firstRange(of: "incidents:engine")
             }
             try await checkMetrics(server)
             #expect(try await server.client(["alarms", "--strict"]).ending == .exited(1))
@@ -112,7 +121,12 @@ struct AlarmChannelTests {
 
     /// Also that rules and dashboard use no metric that the server lacks.
     private func checkMetrics(_ server: TestServer) async throws {
+        let wait = #"{"processDefinitionId":"one-task","awaitCompletion":true,"requestTimeout":1}"#
+        #expect(try await server.send(.post("/v2/process-instances", wait)).status == 504)
+        #expect(try await server.send(.post("/v2/jobs/1/completion", "{}")).status == 404)
+        _ = try await server.activate("nobody", limit: 1, timeoutMilliseconds: 1_000, waitMilliseconds: 1)
         let metrics = try await server.send(.get("/metrics")).text
+        #expect(metrics.contains(#"status="504""#) && !metrics.contains(#"status="5xx""#), "none of these is an error")
         #expect(metrics.contains("\nthalweg_incidents_open 1\n") && metrics.contains("\nthalweg_jobs_waiting{type="))
         let folder = "\(Locations.package)/cluster/monitoring"
         for file in ["rules.yml", "dashboard.json"] {
@@ -121,8 +135,9 @@ struct AlarmChannelTests {
                 #expect(metrics.contains("# HELP \(name.replacing("_bucket", with: "")) "), "\(file): \(name)")
             }
         }
-        guard let promtool = SystemText.tool("promtool") else {
-            return print("SKIPPED: metrics and rules were not given to promtool, which is not installed")
+        let unpacked = "\(Locations.package)/.build/tools/promtool"
+        guard let promtool = Files.exists(unpacked) ? unpacked : SystemText.tool("promtool") else {
+            return print("SKIPPED: metrics and rules were not given to promtool; scripts/setup gets it")
         }
         let lint = try await run([promtool, "check", "metrics"], input: metrics)
         let rules = try await run([promtool, "test", "rules", "\(folder)/rules.test.yml"])

@@ -39,6 +39,7 @@ struct ClusterAlarmTests {
             try await until(cluster[1], sees: "up up crashed")
             #expect(try await cluster[1].client(["top"]).output.contains("crashed"))
             #expect(try await cluster[1].client(["cluster", "status", "--strict"]).ending == .exited(1))
+            #expect(try await cluster[1].client(["status", "--strict"]).ending == .exited(1))
             #expect(try await cluster[1].send(.get("/metrics")).text.contains(#"thalweg_peer_up{peer="3"} 0"#))
 
             try await start(cluster, [3], options)

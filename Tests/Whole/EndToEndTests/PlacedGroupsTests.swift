@@ -122,13 +122,9 @@ import Testing
         }
     }
 
-    /// Without the limits of time, which a busy machine does not keep.
     @Test(arguments: ["grow-3-to-5", "lose-node-of-5"])
     func `a drill in which replicas move passes in its short form`(name: String) async throws {
-        let lines = try #require(Files.text("\(Locations.package)/chaos/\(name).yaml")).split(separator: "\n")
-        let scenario = lines.filter { !$0.contains("recovery:") && !$0.contains("availability:") }
-
-        let (result, _, _) = try await ShortDrill.perform(scenario.joined(separator: "\n"), ["--short"])
+        let (result, _) = try await ShortDrill.perform(named: name)
 
         #expect(result.ending == .exited(0), "\(result)")
     }

@@ -20,11 +20,18 @@ package struct SpaceLimit: Sendable {
 
     package init() {}
 
+    /// Whether a snapshot of so many bytes may be fetched: afterwards there must still be room to replicate.
+    package static func admits(_ bytes: UInt64, available: UInt64, total: UInt64) -> Bool {
+        available >= bytes && available - bytes >= lowMark(total) / 2
+    }
+
+    private static func lowMark(_ total: UInt64) -> UInt64 { min(mark, total / smallDiskShare) }
+
     /// Takes note of the space that is left, in bytes.
     ///
     /// - Returns: nil when all stays as it is.
     package mutating func look(available: UInt64, total: UInt64) -> Verdict? {
-        let low = min(Self.mark, total / Self.smallDiskShare)
+        let low = Self.lowMark(total)
         pausesReplication = available < low / (pausesReplication ? 2 : 4)
         // A little more must be free to end it than to begin it, so that it does not come and go.
         let isLow = isNearlyFull ? available <= low + low / 4 : available < low

@@ -54,10 +54,3 @@ extension DataFolder {
         )
     }
 }
-
-/// Runs blocking work on a new thread. A backup disk that hangs must not take a thread from a shared pool.
-func offload<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-    try await withCheckedThrowingContinuation { continuation in
-        startThread("file-work") { continuation.resume(with: Result { try work() }) }
-    }
-}

@@ -1,4 +1,5 @@
 import BackupCore
+import Dispatch
 import Identifiers
 import InstalledModules
 import ProcessEngine
@@ -7,6 +8,7 @@ import RaftLog
 import Records
 import ReplicaCore
 import StateStore
+import Synchronization
 
 /// One group of a backup while it is rolled forward in a new data folder.
 final class RestoredGroup {
@@ -34,8 +36,15 @@ final class RestoredGroup {
         let historyPath = group == .cluster ? nil : "\(data)/history"
         let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group)
         let incoming = mayMove ? source : try folder.makeIncoming()
-        for file in snapshot.files where !mayMove { try Self.copy(file, from: source, to: incoming) }
-        try SnapshotInstaller.install(snapshot, from: incoming, as: Self.generation, current: 0, in: folder)
+        if !mayMove { try Self.copyAndCheck(snapshot, from: source, to: incoming) }
+        try SnapshotInstaller.install(
+            snapshot,
+            from: incoming,
+            as: Self.generation,
+            current: 0,
+            in: folder,
+            areRowsChecked: !mayMove
+        )
         state = try folder.open(Self.generation, mayCreate: false)
         position = state.position
         archiver = try folder.openHistory(Self.generation, step: state.historyStep).map { history in
@@ -48,6 +57,22 @@ final class RestoredGroup {
         earliestEnd = max(position.appliedIndex, archiver?.furthestIndex ?? .zero)
     }
 
+    /// Checking rows keeps a processor busy, copying keeps the disk busy: the history is copied meanwhile.
+    private static func copyAndCheck(_ snapshot: SnapshotManifest, from source: String, to folder: String) throws {
+        let outcomes = Mutex<[Result<Void, any Error>]>([.success(()), .success(())])
+        DispatchQueue.concurrentPerform(iterations: 2) { lane in
+            let outcome = Result {
+                let isState = lane == 0
+                for file in snapshot.files where (file.name == StateFile.name) == isState {
+                    try copy(file, from: source, to: folder)
+                }
+                if isState { try SnapshotInstaller.check(StateFile(path: "\(folder)/\(StateFile.name)"), snapshot) }
+            }
+            outcomes.withLock { $0[lane] = outcome }
+        }
+        for outcome in outcomes.withLock({ $0 }) { try outcome.get() }
+    }
+
     private static func copy(_ file: SnapshotFile, from source: String, to folder: String) throws {
         let target = try IncomingFile(path: "\(folder)/\(file.name)", size: file.byteCount)
         let damage = NodeFailure(
@@ -56,7 +81,7 @@ final class RestoredGroup {
         )
         try file.read(in: source) { piece in
             guard target.size + UInt64(piece.count) <= file.byteCount else { throw damage }
-            try target.append(Array(piece))
+            try target.append(piece: piece)
         }
         guard target.received(file.name) == file else { throw damage }
         try target.finish()

@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Glibc
+import ReplicaCore
 import StateStore
 import Synchronization
 
@@ -8,6 +9,11 @@ import Synchronization
 /// names the same one, equal in size and hash: it is not fetched twice, nor from its beginning, whoever sends the
 /// rest. What no manifest names goes. One snapshot at a time; what was here at the start of the process is gone.
 final class IncomingFolder: Sendable {
+    /// The disk has no room for a snapshot.
+    struct NoRoom: Error, CustomStringConvertible {
+        let description: String
+    }
+
     private struct State {
         /// Files of the present manifest of which something may be here, by name.
         var files: [String: SnapshotFile] = [:]
@@ -25,7 +31,7 @@ final class IncomingFolder: Sendable {
     /// Makes the folder ready for the files of a manifest, and removes all others.
     ///
     /// - Returns: how many bytes of them are here already.
-    /// - Throws: what `FileManager` throws.
+    /// - Throws: `NoRoom` if the rest would fill the disk; what `FileManager` throws.
     func prepare(for manifest: SnapshotManifest) throws -> UInt64 {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         let wanted = Dictionary(uniqueKeysWithValues: manifest.files.map { ($0.name, $0) })
@@ -40,8 +46,19 @@ final class IncomingFolder: Sendable {
                 }
             }
             state.files = wanted
+            try checkRoom(for: manifest.totalBytes - bytes)
             return bytes
         }
+    }
+
+    private func checkRoom(for bytes: UInt64) throws {
+        guard let (available, total) = DataFolder.space(at: path),
+            !SpaceLimit.admits(bytes, available: available, total: total)
+        else { return }
+        throw NoRoom(
+            description: "Expected room for a snapshot of \(bytes >> 20) MiB and a reserve in '\(path)', but only "
+                + "\(available >> 20) MiB are free; free some space or enlarge the volume"
+        )
     }
 
     private func size(of name: String) -> UInt64 {
@@ -72,11 +89,7 @@ final class IncomingFolder: Sendable {
     func checkRows(of manifest: SnapshotManifest, by check: @escaping SnapshotReceiver.Check) async throws {
         let file = StateFile(path: "\(path)/\(StateFile.name)")
         do {
-            try await withCheckedThrowingContinuation { continuation in
-                startThread("snapshot-check") {
-                    continuation.resume(with: Result { try check(file, manifest) })
-                }
-            }
+            try await offload { try check(file, manifest) }
         } catch {
             // Whoever offers it again must send it again.
             state.withLock { _ = $0.verified.remove(StateFile.name) }
@@ -142,22 +155,22 @@ final class IncomingFile: @unchecked Sendable {
         close(descriptor)
     }
 
-    func append(_ bytes: [UInt8]) throws {
+    func append(_ bytes: [UInt8]) throws { try bytes.withUnsafeBytes { try append(piece: $0) } }
+
+    func append(piece bytes: UnsafeRawBufferPointer) throws {
         guard size + UInt64(bytes.count) <= expected else {
             throw NodeFailure("Expected \(expected) bytes for '\(path)', but got more")
         }
         var written = 0
         while written < bytes.count {
-            let count = bytes.withUnsafeBytes { buffer in
-                write(descriptor, buffer.baseAddress?.advanced(by: written), bytes.count - written)
-            }
+            let count = write(descriptor, bytes.baseAddress?.advanced(by: written), bytes.count - written)
             guard count > 0 else {
                 throw NodeFailure("Expected to write '\(path)', but got: \(DataFolder.lastError())")
             }
             written += count
             size += UInt64(count)
         }
-        bytes.withUnsafeBytes { sum?.add($0) }
+        sum?.add(bytes)
         guard size - synced >= Self.syncedBytes else { return }
         synced = size
         syncing.async { [self] in sync() }

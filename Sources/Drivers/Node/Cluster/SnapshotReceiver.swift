@@ -147,6 +147,8 @@ final class SnapshotReceiver: Sendable {
                 "a snapshot could not be fetched; the leader will offer another",
                 metadata: ["group": "\(group)", "node": "\(source)", "error": "\(error)"]
             )
+            // The leader offers again as soon as it is told, and space does not come back that fast.
+            if error is IncomingFolder.NoRoom { try? await Task.sleep(for: .seconds(2)) }
             decide(for: runner) { $0.failed() }
         }
     }

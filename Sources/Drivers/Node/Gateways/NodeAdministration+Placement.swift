@@ -85,6 +85,12 @@ extension NodeAdministration {
                     + "'thalweg cluster groups add' first"
             )
         }
+        if let learner = groups.membership.configuration.learners.first {
+            return .impossible(
+                reason: "node \(learner) is a learner, and with several groups it would be given voting replicas: a "
+                    + "standby site is not supported then. Promote the node or remove it first"
+            )
+        }
         let members = groups.membership.configuration.allMembers
         guard members.allSatisfy(reach.includes), var table = groups.presentPlacement else {
             return .impossible(reason: "all nodes must run while groups are added; see 'thalweg cluster status'")

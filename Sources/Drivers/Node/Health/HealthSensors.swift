@@ -26,6 +26,7 @@ final class HealthSensors: Sendable {
     private let measured = Mutex(NodeFacts())
     private let expiry = Mutex<Int64?>(nil)
     private let backups = Mutex<(service: BackupService, since: WallTime)?>(nil)
+    private let probe = DiskProbe()
     private let signal = StopSignal()
 
     init(_ base: NodeBase, files: GroupFiles, timeWatch: TimeWatch, certificates: String?) {
@@ -36,7 +37,14 @@ final class HealthSensors: Sendable {
         readCertificates()
     }
 
-    func start() { startThread("health-sensors") { [self] in run() } }
+    func start() {
+        startThread("health-sensors") { [self] in run() }
+        startThread("disk-probe") { [self] in
+            probe.run(in: "\(base.folder.path)/log", until: signal) {
+                base.groups.hosted.reduce(0) { $0 &+ $1.vitals.writeMark.load(ordering: .relaxed) }
+            }
+        }
+    }
 
     func stop() { signal.stop() }
 
@@ -79,6 +87,7 @@ final class HealthSensors: Sendable {
         facts.version = base.configuration.version
         facts.supportedLevel = UInt64(level.rawValue)
         facts.certificateSecondsLeft = certificateExpiry.map { $0 - NodeClock.wall.rawValue / 1_000 }
+        facts.openProbe = probe.openWrite
         facts.fileDamage = base.damages.trouble
         facts.timeTrouble = timeWatch.trouble
         for runner in base.groups.hosted { Self.add(runner, to: &facts) }

@@ -39,11 +39,7 @@ final class ReplicaKeeper: Sendable {
     func stop() { isStopped.withLock { $0 = true } }
 
     private func change(_ body: @escaping @Sendable () throws -> Void) async throws {
-        try await withCheckedThrowingContinuation { (done: CheckedContinuation<Void, any Error>) in
-            startThread("replicas") { [self] in
-                done.resume(with: Result { try isStopped.withLock { if !$0 { try body() } } })
-            }
-        }
+        try await offload { [self] in try isStopped.withLock { if !$0 { try body() } } }
     }
 
     /// Writes down how many groups there are; only then does the node say that it knows.

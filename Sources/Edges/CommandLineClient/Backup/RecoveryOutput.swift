@@ -60,7 +60,9 @@ package final class RecoveryOutput: Sendable {
 
     /// Prints the result of a recovery, and what to do next.
     package func recovered(_ report: [UInt8]) throws {
-        try show(report) { ["Recovered. Stop the other survivors; they belong to the old cluster."] + Self.next($0) }
+        try show(report) {
+            ["Recovered. Stop the other survivors now; they belong to the old cluster."] + Self.next($0)
+        }
     }
 
     /// Shows what a recovery would keep and lose, and throws unless the operator confirms with the cluster's id.
@@ -87,8 +89,8 @@ package final class RecoveryOutput: Sendable {
         var lines = table.lines(fitting: terminal.width) + ["", "The new cluster would start from:"] + groupLines(plan)
         lines += [
             "", "No answer from \(lost.joined(separator: ", ")).",
-            "Whatever they acknowledged after these entries will be lost. If they are only",
-            "cut off and still running, two clusters will do the same work: switch them off.",
+            "Whatever was acknowledged after these entries will be lost. If those nodes are",
+            "only cut off, two clusters will do the same work: switch them off.",
         ]
         if let broken = plan["brokenTransfers"].int64Value, broken > 0 {
             lines += [

@@ -11,6 +11,8 @@ package struct ClusterJoin: Sendable {
     package var promotionTimeout: Duration?
     /// Whether the node asks for its vote by itself.
     package var promotesItself = false
+    /// Whether it is to have everything and never vote.
+    package var isStandby = false
     /// Lost members to remove first.
     package var replaces: [Int] = []
 
@@ -58,17 +60,22 @@ extension CommonOptions {
                 return try session.confirm(node, "added", text)
             }
             guard let timeout = wish.promotionTimeout else {
-                try session.confirm(
-                    node,
-                    "added",
-                    "node \(node) is a learner now. Start it with: \(start), then give it its vote with: "
-                        + "thalweg cluster promote \(node) --server \(session.connection.address.base)"
-                )
-                return
+                let text = Self.learnerText(wish, view, start: start, at: session.connection.address.base)
+                return try session.confirm(node, "added", text)
             }
             Console.note("node \(node) is a learner now; start it with: \(start)")
             try await session.promote(node, within: timeout)
         }
+    }
+
+    /// What a node that has joined without a vote is, and what to do next.
+    private static func learnerText(_ wish: ClusterJoin, _ view: ClusterView, start: String, at server: String)
+        -> String
+    {
+        let text = "node \(wish.node) is a learner now. Start it with: \(start)"
+        let replicas = instanceGroups(view) > 1 ? "\nIt will be given voting replicas of groups either way." : ""
+        guard !wish.isStandby, wish.replaces.isEmpty else { return text + replicas }
+        return "\(text), then give it its vote with: thalweg cluster promote \(wish.node) --server \(server)\(replicas)"
     }
 
     /// Removes the lost members before the new one joins: a dead voter among more voters only raises the quorum.
@@ -115,6 +122,12 @@ extension CommonOptions {
         }
         guard view.members.contains(where: { $0.hasVote && !$0.address.isEmpty }) else {
             throw .refused("Expected a cluster at \(server), but that is a single node, which others cannot join")
+        }
+        guard !wish.isStandby || instanceGroups(view) == 1 else {
+            throw .refused(
+                "Expected one group of instances, but the cluster has \(instanceGroups(view)): a standby site is not "
+                    + "supported then. Keep backups at that site, or give it voters"
+            )
         }
         guard let known = view.members.first(where: { $0.node == Int(wish.node) }) else { return view.members }
         guard known.role == "learner", known.address == wish.address else {

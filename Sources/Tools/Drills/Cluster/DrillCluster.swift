@@ -1,4 +1,5 @@
 import Glibc
+import JSON
 import ProcessKit
 import Synchronization
 
@@ -22,6 +23,10 @@ final class DrillCluster: Sendable {
         var isCluster = true
         /// How many groups of instances it is founded with.
         var groups = 1
+        /// By node; empty without sites.
+        var sites: [SitePlan] = []
+        /// Where the first node keeps backups; nil for none.
+        var backups: String?
     }
 
     struct Member: Sendable {
@@ -33,6 +38,8 @@ final class DrillCluster: Sendable {
         var launches = 0
         /// False before it has joined, and once it has left for good.
         var isInCluster = true
+        /// Whether it is meant to stay without a vote.
+        var isStandby = false
         /// Whether the drill wants it to run; who ends although it should run is started again by the supervisor.
         var isWanted = false
         /// Ends that the drill did not bring about.
@@ -45,6 +52,8 @@ final class DrillCluster: Sendable {
     let network: any DrillNetwork
     let addresses: AddressBook
     private let members: Mutex<[Member]>
+    /// How often a new cluster has taken the place of the old one.
+    private let foundings = Mutex(0)
 
     init(nodes: Int, settings: Settings, network: any DrillNetwork) {
         self.settings = settings
@@ -71,7 +80,10 @@ final class DrillCluster: Sendable {
     /// The log of a node: standard error of all its processes.
     func logPath(_ node: Int) -> String { "\(self.settings.folder)/node-\(node + 1)/log" }
 
-    var certificateAuthority: String { "\(self.settings.folder)/authority" }
+    var certificateAuthority: String { "\(self.settings.folder)/authority-\(self.foundings.withLock { $0 })" }
+
+    /// From now on certificates are those of a new cluster, whose authority is yet to be made.
+    func giveUpAuthority() { self.foundings.withLock { $0 += 1 } }
 
     // MARK: Founding
 
@@ -87,6 +99,19 @@ final class DrillCluster: Sendable {
             let command = ["cluster", "init", "--data", member.data, "--certs", member.certificates, "--members", list]
             try self.run(command + ["--groups", String(self.settings.groups)] + self.listenOptions(node))
         }
+    }
+
+    /// Gives a node a new id, and a place for the certificates that go with it.
+    func rename(_ node: Int, id: Int) {
+        let folder = "\(self.settings.folder)/node-\(node + 1)/certificates-\(self.foundings.withLock { $0 })-\(id)"
+        self.change(node) { ($0.id, $0.certificates) = (id, folder) }
+    }
+
+    /// What `cluster join`, `cluster replace`, `restore` and `recover` have to know of a node.
+    func formatOptions(_ node: Int) -> [String] {
+        let member = self.member(node)
+        let address = self.network.peerAddress(node)
+        return ["--data", member.data, "--certs", member.certificates, "--address", address] + self.listenOptions(node)
     }
 
     /// Where a node listens for others, when that is not the address they are told.
@@ -144,6 +169,13 @@ final class DrillCluster: Sendable {
         command += [self.settings.executable, "serve", "--data", self.member(node).data]
         command += ["--host", address.host, "--port", String(address.port)]
         if !["127.0.0.1", "localhost"].contains(address.host) { command.append("--insecure") }
+        if let site = self.settings.sites.dropFirst(node).first {
+            command += ["--site", site.name, "--election-priority", String(site.electionPriority)]
+        }
+        if node == 0, let backups = self.settings.backups {
+            command += ["--backup-dir", backups, "--backup-every", "never", "--backup-log-every", "1s"]
+            command += ["--backup-rate", "1000"]
+        }
         let process = try ChildProcess(
             command + self.settings.serveOptions,
             input: .pipe,
@@ -159,6 +191,37 @@ final class DrillCluster: Sendable {
 
     func startAll() throws {
         for node in self.present { try self.start(node) }
+    }
+
+    /// Lets the nodes of standby sites join the running founders.
+    func startStandbys() throws {
+        for node in 0..<self.count where self.member(node).isStandby {
+            try self.operate(["join", "--standby"] + self.formatOptions(node), at: 0)
+            try self.start(node)
+            self.change(node) { $0.isInCluster = true }
+        }
+    }
+
+    /// Runs `thalweg cluster …` against a node. Each such command may be repeated, and has to be when a leader changes
+    /// under it; the last attempt says what is wrong.
+    func operate(_ arguments: [String], at server: Int) throws {
+        let command = ["cluster"] + arguments + ["--server", self.addresses[server].description]
+        for _ in 0..<5 where !Interruption.signal.value {
+            if (try? self.run(command)) != nil { return }
+            MonotonicClock.sleep(seconds: 2)
+        }
+        try self.run(command)
+    }
+
+    /// Runs a command that may copy much data, and returns its report.
+    func report(_ arguments: [String]) throws -> JSONValue {
+        let result = try CommandResult.require([self.settings.executable] + arguments + ["--json"], seconds: 1_800)
+        return try JSONParser.parse(Array(result.output.utf8))
+    }
+
+    /// What a node answers to a question; null if it does not.
+    func ask(_ path: String, of node: Int) -> JSONValue {
+        (try? HTTPConnection.send(.get(path), to: self.addresses[node], timeoutSeconds: 5))?.json ?? .null
     }
 
     /// Waits until these nodes (all by default) take commands; nil when they do.

@@ -47,19 +47,8 @@ extension FaultInjector {
         let helper = try self.helper(without: node)
         let server = ["--server", self.cluster.addresses[helper].description]
         try self.cluster.run(["cluster", "remove", String(member.id)] + server)
-        let id = (0..<self.nodes).map { self.cluster.member($0).id }.max().map { $0 + 1 } ?? 1
-        let certificates = "\(self.cluster.settings.folder)/node-\(node + 1)/certificates-\(id)"
-        try self.cluster.certify(node, id: id, into: certificates)
-        try self.cluster.run(
-            [
-                "cluster", "join", "--data", member.data, "--certs", certificates, "--address",
-                self.cluster.network.peerAddress(node),
-            ] + self.cluster.listenOptions(node) + server
-        )
-        self.cluster.change(node) { member in
-            member.id = id
-            member.certificates = certificates
-        }
+        let id = try self.certifyAnew(node)
+        try self.cluster.run(["cluster", "join"] + self.cluster.formatOptions(node) + server)
         try self.cluster.start(node)
         // A learner is promoted when it has caught up; until then the cluster says that it has not.
         let isPromoted: Bool? = try waitFor(seconds: Self.returnLimit, every: 0.2) {
@@ -80,13 +69,19 @@ extension FaultInjector {
         try self.awaitReturn([node], &record)
     }
 
+    /// Makes a certificate for the node under an id that was never used, and returns that.
+    @discardableResult
+    func certifyAnew(_ node: Int) throws -> Int {
+        let id = (0..<self.nodes).map { self.cluster.member($0).id }.max().map { $0 + 1 } ?? 1
+        self.cluster.rename(node, id: id)
+        try self.cluster.certify(node, id: id, into: self.cluster.member(node).certificates)
+        return id
+    }
+
     /// What a member is in each group.
     private func roles(of id: Int, seenBy node: Int) -> [String] {
-        let request = HTTPRequest.get("/thalweg/v1/cluster/members")
-        guard let reply = try? HTTPConnection.send(request, to: self.cluster.addresses[node], timeoutSeconds: 5) else {
-            return []
-        }
-        let member = reply.json["items"].arrayValue?.first { $0["nodeId"].int64Value == Int64(id) }
+        let members = self.cluster.ask("/thalweg/v1/cluster/members", of: node)["items"].arrayValue
+        let member = members?.first { $0["nodeId"].int64Value == Int64(id) }
         return (member?["groups"].arrayValue ?? []).map { $0.text("role") }
     }
 

@@ -15,6 +15,10 @@ struct FaultInjector: Sendable {
     let narrator: any DrillNarrator
     /// What the checks while a majority was away found wrong.
     let quorumChecks: QuorumChecks
+    /// Whether kills and pauses wait for their alarm.
+    var timesAlarms = false
+    /// Nil unless a fault leaves no node that could raise an alarm.
+    var deadMan: DeadManSwitch?
     let flips = FlipTally()
 
     /// How long a node may take to be back, in seconds.
@@ -56,7 +60,12 @@ struct FaultInjector: Sendable {
             return record
         }
         let names = targets.map { "node \($0 + 1)" }.joined(separator: ", ")
-        let role = plan.target == .leader ? " (leader)" : plan.target == .follower ? " (follower)" : ""
+        let role: String =
+            switch plan.target {
+            case .leader, .follower: targets.count == 1 ? " (\(plan.target))" : ""
+            case .site: " (\(plan.target))"
+            case .majority, .all, .node: ""
+            }
         var record = FaultRecord(
             kind: plan.kind,
             target: names + role,
@@ -111,15 +120,21 @@ struct FaultInjector: Sendable {
         case .retire: try self.retire(targets[0], &record)
         case .lose: try self.lose(plan, targets[0], &record)
         case .addGroups: try self.addGroups(plan, &record)
+        case .replace: try self.replace(plan, targets, &record)
+        case .recover: try self.recover(plan, targets, &record)
+        case .restore: try self.restoreBackup(plan, &record)
+        case .rewind: try self.rewind(plan, &record)
+        case .busy: self.occupyProcessors(plan, &record)
         }
     }
 
     /// Who is meant now.
     private func targets(_ plan: FaultPlan) throws -> [Int] {
         let all = self.cluster.present
-        switch plan.target {
+        switch plan.kind.needsBackup || plan.kind == .busy ? .all : plan.target {
         case .all: return all
         case .node(let number): return [number - 1]
+        case .site(let name): return all.filter { self.cluster.settings.sites[$0].name == name }
         case .leader: return [try self.leader()]
         case .follower:
             let leader = try self.leader()

@@ -10,8 +10,7 @@ extension FaultInjector {
     func join(_ node: Int, _ record: inout FaultRecord) throws {
         let member = self.cluster.member(node)
         self.begin(&record)
-        let options = ["--data", member.data, "--certs", member.certificates] + self.cluster.listenOptions(node)
-        try self.operate(["join", "--address", self.cluster.network.peerAddress(node)] + options, without: node)
+        try self.operate(["join"] + self.cluster.formatOptions(node), without: node)
         try self.cluster.start(node)
         self.cluster.change(node) { $0.isInCluster = true }
         try self.operate(["promote", String(member.id)], without: node)
@@ -80,13 +79,7 @@ extension FaultInjector {
         guard let server = self.cluster.present.first(where: { $0 != node }) else {
             throw DrillFailure("Expected another node in the cluster")
         }
-        let command = ["cluster"] + arguments + ["--server", self.cluster.addresses[server].description]
-        // Each may be repeated, and has to be when a leader changes under it. The last attempt says what is wrong.
-        for _ in 0..<3 {
-            if (try? self.cluster.run(command)) != nil { return }
-            self.last(2)
-        }
-        try self.cluster.run(command)
+        try self.cluster.operate(arguments, at: server)
     }
 
     private func replicas(on node: Int, _ placement: JSONValue) -> Int {
@@ -97,7 +90,7 @@ extension FaultInjector {
     }
 
     /// Proves that the cluster comes to rest with all replicas of every group, and that something holds then.
-    private func awaitPlacement(_ claim: String, _ record: inout FaultRecord, _ holds: (JSONValue) -> Bool) {
+    func awaitPlacement(_ claim: String, _ record: inout FaultRecord, _ holds: (JSONValue) -> Bool) {
         let began = self.stopwatch.seconds
         var last = "no answer"
         let isReached: Bool? = waitFor(seconds: Self.moveLimit, every: 0.2) {

@@ -4,6 +4,16 @@ import ProcessKit
 extension FaultInjector {
     /// `kill -9`: the processes are gone; all at the same moment when there are several.
     func kill(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
+        try self.killAtOnce(targets, &record)
+        if self.timesAlarms { self.awaitAlarm(about: targets, &record) }
+        if self.leavesNoMajority(targets), targets.count < self.nodes { self.quorumChecks.run(self, without: targets) }
+        self.last(plan.lasting)
+        if self.leavesNoMajority(targets) { self.awaitFromNow(&record) }
+        try self.bringBack(targets, &record)
+    }
+
+    /// Begins a fault by killing processes.
+    func killAtOnce(_ targets: [Int], _ record: inout FaultRecord) throws {
         let processes = try targets.map { try self.running($0) }
         for node in targets { self.cluster.markUnwanted(node) }
         self.begin(&record)
@@ -16,10 +26,27 @@ extension FaultInjector {
                 ending == .signaled(SIGKILL) && isGone
             )
         }
-        if self.leavesNoMajority(targets), targets.count < self.nodes { self.quorumChecks.run(self, without: targets) }
+    }
+
+    /// Threads that only compute, one for each processor.
+    func occupyProcessors(_ plan: FaultPlan, _ record: inout FaultRecord) {
+        record.target = "all processors"
+        self.begin(&record)
+        let (threads, isOver, before) = (ThreadGroup(), Latch(), Self.processorTicks())
+        for _ in 0..<sysconf(Int32(_SC_NPROCESSORS_ONLN)) { threads.start("busy") { while !isOver.value {} } }
         self.last(plan.lasting)
-        if self.leavesNoMajority(targets) { self.awaitFromNow(&record) }
-        try self.bringBack(targets, &record)
+        let after = Self.processorTicks()
+        isOver.set()
+        threads.join(seconds: 10)
+        let idle = (after.idle - before.idle) / max(1, after.all - before.all)
+        record.prove("the processors were idle for \(Figures.percent(idle)) of the time", idle < 0.05)
+    }
+
+    /// Since the machine started, as the first line of `/proc/stat` has them.
+    private static func processorTicks() -> (idle: Double, all: Double) {
+        let line = (Files.text("/proc/stat") ?? "").prefix { $0 != "\n" }
+        let ticks = line.split(separator: " ").compactMap { Double($0) }.prefix(8)
+        return (ticks.dropFirst(3).prefix(2).reduce(0, +), ticks.reduce(0, +))
     }
 
     /// SIGSTOP: the processes are there, but do nothing.
@@ -32,6 +59,7 @@ extension FaultInjector {
             let isStopped = waitFor(seconds: 2, every: 0.001) { ChildProcess.stateLetter(process) == "T" ? true : nil }
             record.prove("process \(process) of node \(node + 1) is in state T", isStopped ?? false)
         }
+        if self.timesAlarms { self.awaitAlarm(about: targets, &record) }
         self.last(plan.lasting)
         if self.leavesNoMajority(targets) { self.awaitFromNow(&record) }
         for (node, process) in zip(targets, processes) {
@@ -75,7 +103,7 @@ extension FaultInjector {
         }
     }
 
-    private func stopInOrder(_ node: Int, _ record: inout FaultRecord) throws {
+    func stopInOrder(_ node: Int, _ record: inout FaultRecord) throws {
         let process = try self.running(node)
         self.cluster.markUnwanted(node)
         let began = self.stopwatch.seconds

@@ -39,7 +39,7 @@ struct InstanceLoad: Sendable {
 
     private func begin(_ ticket: LoadPace.Ticket, _ client: inout RetryingClient) {
         let id = "\(self.run)-\(ticket.model.rawValue)-\(ticket.number)"
-        self.ledger.begin(id, ticket.model)
+        self.ledger.begin(id, ticket.model, at: self.stopwatch.seconds)
         let isAwaited = ticket.model == .awaited
         let body = JSONValue(members: [
             "processDefinitionId": .string(LoadModels.processID(ticket.model)),
@@ -48,16 +48,16 @@ struct InstanceLoad: Sendable {
         ])
         let creation = HTTPRequest.post("/v2/process-instances", body, idempotencyKey: "drill-create-\(id)")
         if isAwaited { return self.await(creation, id, &client) }
-        guard let reply = self.settle(creation, "the creation of \(id)", &client) else { return }
-        self.ledger.created(id, key: reply.text("processInstanceKey"))
+        guard let (created, first) = self.settle(creation, "the creation of \(id)", &client) else { return }
+        self.ledger.created(id, key: created.text("processInstanceKey"), first)
         guard ticket.model == .message else { return }
         let message = JSONValue(members: [
             "name": .string(LoadModels.messageName), "correlationKey": .string(id), "timeToLive": .int(3_600_000),
             "variables": JSONValue(members: ["paidBy": .string(id)]),
         ])
         let publication = HTTPRequest.post("/v2/messages/publication", message, idempotencyKey: "drill-publish-\(id)")
-        guard let reply = self.settle(publication, "the message for \(id)", &client) else { return }
-        self.ledger.published(id, key: reply.text("messageKey"))
+        guard let (published, second) = self.settle(publication, "the message for \(id)", &client) else { return }
+        self.ledger.published(id, key: published.text("messageKey"), second)
     }
 
     /// How long the creator of an instance waits for its result, in milliseconds.
@@ -75,10 +75,14 @@ struct InstanceLoad: Sendable {
         default: return self.ledger.violation("the result of \(id) was \(reply.status): \(reply.text)")
         }
         self.ledger.acknowledge(acknowledgement)
-        self.ledger.created(id, key: key)
+        self.ledger.created(id, key: key, acknowledgement)
     }
 
-    private func settle(_ request: HTTPRequest, _ what: String, _ client: inout RetryingClient) -> JSONValue? {
+    private func settle(
+        _ request: HTTPRequest,
+        _ what: String,
+        _ client: inout RetryingClient
+    ) -> (JSONValue, Acknowledgement)? {
         switch client.settle(request, isOver: { self.isOver.value }) {
         case .answered(let reply, let acknowledgement):
             guard reply.status == 200 else {
@@ -86,7 +90,7 @@ struct InstanceLoad: Sendable {
                 return nil
             }
             self.ledger.acknowledge(acknowledgement)
-            return reply.json
+            return (reply.json, acknowledgement)
         case .notExecuted, .unknown: return nil
         }
     }

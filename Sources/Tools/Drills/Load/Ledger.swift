@@ -14,6 +14,10 @@ struct BegunInstance: Hashable, Sendable {
     var key: String?
     /// Key of the message published for it; nil until acknowledged.
     var messageKey: String?
+    /// When it was first asked for, in seconds since the drill began.
+    var began = 0.0
+    var creation: Acknowledgement?
+    var publication: Acknowledgement?
 }
 
 /// What a worker was told about one job it worked on.
@@ -39,6 +43,7 @@ struct LedgerContents: Sendable {
     var repeats: [String: Int] = [:]
     /// Answers that should never be given.
     var violations: [String] = []
+    var losses: [AnnouncedLoss] = []
     /// Keys given out for something new.
     fileprivate var keys: Set<String> = []
 }
@@ -58,9 +63,11 @@ final class Ledger: Sendable {
         self.contents.withLock { contents in Set(contents.instances.values.compactMap { $0.key }) }
     }
 
-    func begin(_ id: String, _ model: LoadModel) {
-        self.contents.withLock { $0.instances[id] = BegunInstance(model: model) }
+    func begin(_ id: String, _ model: LoadModel, at time: Double) {
+        self.contents.withLock { $0.instances[id] = BegunInstance(model: model, began: time) }
     }
+
+    func announce(_ loss: AnnouncedLoss) { self.contents.withLock { $0.losses.append(loss) } }
 
     func acknowledge(_ acknowledgement: Acknowledgement) {
         self.acknowledged.wrappingAdd(1, ordering: .relaxed)
@@ -68,21 +75,23 @@ final class Ledger: Sendable {
     }
 
     /// Writes down the key of a new instance; an old key is a violation.
-    func created(_ id: String, key: String) {
+    func created(_ id: String, key: String, _ acknowledgement: Acknowledgement) {
         self.contents.withLock { contents in
             if key.isEmpty || !contents.keys.insert(key).inserted {
                 contents.violations.append("instance \(id) got the key '\(key)', which is not new")
             }
             contents.instances[id]?.key = key
+            contents.instances[id]?.creation = acknowledgement
         }
     }
 
-    func published(_ id: String, key: String) {
+    func published(_ id: String, key: String, _ acknowledgement: Acknowledgement) {
         self.contents.withLock { contents in
             if key.isEmpty || !contents.keys.insert(key).inserted {
                 contents.violations.append("the message for \(id) got the key '\(key)', which is not new")
             }
             contents.instances[id]?.messageKey = key
+            contents.instances[id]?.publication = acknowledgement
         }
     }
 

@@ -13,6 +13,7 @@ enum LoadModels {
     static let messageName = "drill-message"
     static let registerEndName = "drill-register-end"
     static let registerProcess = "drill-register"
+    static let ballastProcess = "drill-ballast"
     static let trapProcess = "drill-trap"
     static let trapElement = "Task_Trap"
 
@@ -84,6 +85,9 @@ enum LoadModels {
         element: "Event_End",
         message: Self.registerEndName
     )
+
+    /// Waits for a message that never comes.
+    static let ballastXML = Self.waiting(Self.ballastProcess, element: "Event_Never", message: "drill-never")
 
     /// An instance that comes to an element which ends every process that executes it.
     static let trapXML = Self.document(

@@ -8,7 +8,10 @@ struct Verdict: Hashable, Sendable {
     static func all(of record: DrillRecord) -> [Verdict] {
         let expected = record.scenario.expectations
         var result = [Self.effect(record)]
-        if expected.nothingLost { result.append(Self.findings(record, .lost, "nothing acknowledged is lost")) }
+        if expected.nothingLost {
+            let beyond = record.faults.contains { $0.loss != nil } ? " beyond what was announced" : ""
+            result.append(Self.findings(record, .lost, "nothing acknowledged is lost\(beyond)"))
+        }
         if expected.nothingDoubled { result.append(Self.findings(record, .doubled, "nothing is done twice")) }
         let limit = Figures.seconds(expected.finishAll)
         result.append(Self.findings(record, .stuck, "all instances end within \(limit) after the load"))
@@ -18,7 +21,7 @@ struct Verdict: Hashable, Sendable {
             result.append(Verdict(expectation: "registers are linearizable", found: found.text, holds: found.holds))
         }
         if expected.digestsEqual, record.nodeNames.count > 1 { result.append(Self.digests(record)) }
-        result += Self.recovery(record)
+        result += Self.recovery(record) + Self.alarms(record)
         if let least = expected.availability {
             let availability = record.timeline.availability
             result.append(
@@ -26,15 +29,6 @@ struct Verdict: Hashable, Sendable {
                     expectation: "in \(Figures.percent(least)) of all 100 ms something is acknowledged",
                     found: Figures.percent(availability),
                     holds: availability >= least
-                )
-            )
-        }
-        for proof in record.alarms {
-            result.append(
-                Verdict(
-                    expectation: "alarm: \(proof.text)",
-                    found: proof.holds ? "seen" : "not seen",
-                    holds: proof.holds
                 )
             )
         }
@@ -99,6 +93,33 @@ struct Verdict: Hashable, Sendable {
             verdict(expected.recoveryMedian, distribution.median, "median"),
             verdict(expected.recoveryMaximum, distribution.maximum, "longest"),
         ].compactMap { $0 }
+    }
+
+    private static func alarms(_ record: DrillRecord) -> [Verdict] {
+        let expected = record.scenario.expectations
+        var result = record.alarms.map {
+            Verdict(expectation: "alarm: \($0.text)", found: $0.holds ? "seen" : "not seen", holds: $0.holds)
+        }
+        if let limit = expected.detectionMaximum {
+            let longest = record.faults.compactMap(\.detection).max()
+            result.append(
+                Verdict(
+                    expectation: "longest time from a fault to its alarm at most \(Figures.milliseconds(limit))",
+                    found: longest.map(Figures.milliseconds) ?? "no alarm",
+                    holds: longest ?? .infinity <= limit
+                )
+            )
+        }
+        if !expected.noAlarms.isEmpty {
+            result.append(
+                Verdict(
+                    expectation: "no alarm \(expected.noAlarms.joined(separator: " or "))",
+                    found: record.falseAlarms.first ?? "none was raised",
+                    holds: record.falseAlarms.isEmpty
+                )
+            )
+        }
+        return result
     }
 
     private static func quorum(_ record: DrillRecord) -> Verdict {

@@ -32,6 +32,13 @@ enum JSONReport {
             .array(zip(record.faults, record.recoveries).map { Self.fault($0, $1, record) })
         )
         members.set("findings", .array(record.findings.map(Self.finding)))
+        members.set(
+            "lostAsAnnounced",
+            JSONValue(members: [
+                "instances": .int(Int64(record.excused.instances)), "messages": .int(Int64(record.excused.messages)),
+                "completions": .int(Int64(record.excused.completions)),
+            ])
+        )
         var instances = JSONObject()
         for model in LoadModel.allCases {
             if let count = record.instances[model] { instances.set(model.rawValue, .int(Int64(count))) }
@@ -68,6 +75,7 @@ enum JSONReport {
             "began": Self.number(fault.began - record.loadBegan),
             "ended": fault.ended.map { Self.number($0 - record.loadBegan) } ?? .null,
             "recoverySeconds": recovery.map { Self.number($0) } ?? .null,
+            "detectionSeconds": fault.detection.map { Self.number($0) } ?? .null,
             "isProven": .bool(fault.isProven),
             "failure": fault.failure.map { .string($0) } ?? .null,
             "proofs": .array(

@@ -14,6 +14,7 @@ enum ReportFolder {
     static func lines(_ record: DrillRecord, folder: String) -> [String] {
         let tables = ReportTables(record: record)
         var lines = ["", "\(record.scenario.name): \(tables.summary)", "  \(tables.sentence)"]
+        lines += tables.outage.rows.map { "  \($0[0]): \($0[1])" }
         lines += record.verdicts.map { "  \($0.holds ? "ok    " : "FAILED") \($0.expectation): \($0.found)" }
         lines.append("  report: \(folder)/report.html, report.md, report.json")
         return lines

@@ -29,7 +29,36 @@ struct ReportTables {
         return text
     }
 
-    var all: [Table] { [self.verdicts, self.faults, self.load, self.gaps] + self.findings }
+    /// What operators ask after an outage: when was it noticed, when was it over, what is lost? Empty for a drill that
+    /// waited for no alarm and restored nothing.
+    var outage: Table {
+        let faults = zip(self.record.faults, self.record.recoveries).filter {
+            $0.0.detection != nil || $0.0.loss != nil
+        }
+        func figure(_ seconds: [Double]) -> String {
+            let all = Distribution(seconds)
+            guard let median = all.median, let maximum = all.maximum else { return "-" }
+            let longest = Figures.milliseconds(maximum)
+            return seconds.count == 1 ? longest : "\(Figures.milliseconds(median)) (median), \(longest) (longest)"
+        }
+        let isAllKnown = !self.record.findings.contains { $0.kind == .lost }
+        var lost = isAllKnown ? self.record.excused.text : "MORE THAN WAS ANNOUNCED"
+        for (fault, _) in faults {
+            guard let since = fault.loss?.since.values.min() else { continue }
+            let distance = Figures.milliseconds(abs(fault.began - since))
+            lost += "; announced: all from \(distance) \(since <= fault.began ? "before" : "after") the fault on"
+        }
+        let serving = faults.compactMap { fault, time in time.map { $0 + fault.recoveryBase - fault.began } }
+        let rows = [
+            ["detected after", figure(faults.compactMap { $0.0.detection })],
+            ["serving again after", figure(serving)],
+            ["all nodes back after", figure(faults.map { ($0.0.ended ?? $0.0.began) - $0.0.began })],
+            ["data lost", lost],
+        ]
+        return Table(title: "Outage", heading: ["what", "how much"], rows: faults.isEmpty ? [] : rows)
+    }
+
+    var all: [Table] { [self.verdicts, self.outage, self.faults, self.load, self.gaps] + self.findings }
 
     private var verdicts: Table {
         Table(

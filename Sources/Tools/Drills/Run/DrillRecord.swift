@@ -18,6 +18,10 @@ struct DrillRecord: Sendable {
     var messagesPublished = 0
     var repeats: [String: Int] = [:]
     var findings: [Finding] = []
+    /// What is gone as it was announced.
+    var excused = AnnouncedLoss.Tally()
+    /// Alarms that the scenario forbids, and that were raised.
+    var falseAlarms: [String] = []
     var registers = RegisterCheck.Verdict(holds: true, text: "no registers")
     var registerOperations = 0
     /// By node: what its state comes to; nil where it does not say.

@@ -122,7 +122,9 @@ final class DrillRun: Sendable {
             probe: self.stage.options.ownExecutable,
             isAborted: Interruption.signal,
             narrator: RecoveryWatch(self.narrator, ledger: self.ledger, isOver: self.isClosing),
-            quorumChecks: self.quorumChecks
+            quorumChecks: self.quorumChecks,
+            timesAlarms: self.scenario.expectations.detectionMaximum != nil,
+            deadMan: self.stage.deadMan
         )
         let schedule = FaultSchedule(self.scenario.faults, injector: injector, loadBegan: began) { [ledger] in
             ledger.acknowledgedCount
@@ -189,8 +191,8 @@ final class DrillRun: Sendable {
     private func awaitEnd() {
         let limit = self.scenario.expectations.finishAll
         self.narrator.tell(.loadIsOver(self.standing))
-        let ids = self.ledger.snapshot.instances.filter { $0.value.model != .message || $0.value.messageKey != nil }
-        let keys = Set(ids.values.compactMap { $0.key })
+        let contents = self.ledger.snapshot
+        let keys = Set(contents.instances.values.filter { !contents.mayLackMessage($0) }.compactMap { $0.key })
         let left: Int? = waitFor(seconds: limit, every: 0.25) { self.activeInstances { keys } == 0 ? 0 : nil }
         if left == nil { self.say("some instances have not ended within \(Figures.seconds(limit))") }
     }
@@ -233,7 +235,7 @@ final class DrillRun: Sendable {
     /// Compares what was acknowledged with what every node shows.
     private func audit(_ record: inout DrillRecord, _ metrics: MetricWatch) throws {
         self.say("audit of every node")
-        let contents = self.ledger.snapshot
+        var contents = self.ledger.snapshot
         record.acknowledgements = contents.acknowledgements
         record.repeats = contents.repeats
         for instance in contents.instances.values where instance.key != nil {
@@ -241,8 +243,6 @@ final class DrillRun: Sendable {
         }
         record.messagesPublished = contents.instances.values.count { $0.messageKey != nil }
         record.jobsCompleted = contents.jobs.count { $0.outcome == .completed }
-        record.findings = contents.violations.map { Finding(.wrong, $0) }
-        let audit = Audit(ledger: contents)
         var shown: [(node: String, records: NodeRecords)] = []
         for node in self.cluster.present {
             let (name, address) = (record.nodeNames[node], self.cluster.addresses[node])
@@ -252,7 +252,11 @@ final class DrillRun: Sendable {
                 record.findings.append(Finding(.wrong, "\(name) cannot be audited: \(error)"))
             }
         }
-        for (name, records) in shown { record.findings += audit.findings(records, on: name) }
+        if let records = shown.first?.records { record.excused = contents.excuseLosses(shownBy: records) }
+        record.findings += contents.violations.prefix(100).map { Finding(.wrong, $0) }
+        for (name, records) in shown { record.findings += Audit(ledger: contents).findings(records, on: name) }
+        record.findings += self.ballastFindings()
+        record.falseAlarms = self.falseAlarms()
         record.findings += Audit.differences(shown)
         record.findings += self.contradictions()
         let history = self.recorder.history
@@ -265,6 +269,26 @@ final class DrillRun: Sendable {
         record.crashes = self.crashes()
         record.finished = self.stopwatch.seconds
         if Interruption.signal.value { record.aborted = "broken off by a signal" }
+    }
+
+    private func ballastFindings() -> [Finding] {
+        guard self.stage.ballastCount > 0 else { return [] }
+        let filter = ["processDefinitionId": JSONValue.string(LoadModels.ballastProcess)]
+        return self.cluster.present.compactMap { node in
+            let reader = SearchReader(address: self.cluster.addresses[node])
+            let count = (try? reader.all("process-instances", filter: filter, sort: "processInstanceKey"))?.count ?? 0
+            let text = "node \(node + 1) has \(count) of \(self.stage.ballastCount) instances of the ballast"
+            return count == self.stage.ballastCount ? nil : Finding(.lost, text)
+        }
+    }
+
+    /// Every node logs every alarm, also those that it raised without a quorum.
+    private func falseAlarms() -> [String] {
+        let lines = (0..<self.cluster.count).flatMap { node in
+            (Files.text(self.cluster.logPath(node)) ?? "").split(separator: "\n").filter { $0.contains("alarm raised") }
+        }
+        let kinds = self.scenario.expectations.noAlarms
+        return lines.filter { line in kinds.contains { line.contains("\($0):") } }.map { String($0.prefix(300)) }
     }
 
     /// What a node calls impossible in its log: no fault may bring that about.

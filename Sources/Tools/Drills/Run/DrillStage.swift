@@ -1,5 +1,6 @@
 import JSON
 import ProcessKit
+import Randomness
 
 /// Everything a drill needs before its load begins: network, disks, nodes, models. Taken down at the end.
 final class DrillStage: Sendable {
@@ -10,6 +11,7 @@ final class DrillStage: Sendable {
     let network: any DrillNetwork
     let cluster: DrillCluster
     let shims: [ShimControl]
+    let deadMan: DeadManSwitch?
     private let guardian: ProcessGuard?
     private let smallDisks: [String]
 
@@ -25,17 +27,18 @@ final class DrillStage: Sendable {
         var controls: [ShimControl] = []
         let isForeign = !options.cluster.isEmpty
         var opened: (any DrillNetwork)?
+        var deadMan: DeadManSwitch?
         do {
             let network = try Self.network(scenario, options, narrator)
             opened = network
             self.network = network
-            var settings = DrillCluster.Settings(executable: options.executable, folder: self.folder)
-            settings.isCluster = scenario.nodes > 1
-            settings.serveOptions = scenario.serveOptions
-            settings.groups = scenario.groups
-            if !settings.isCluster, scenario.groups > 1 { settings.serveOptions += ["--groups", "\(scenario.groups)"] }
-            if kinds.contains(.trap) { settings.serveOptions += ["--trap-element", LoadModels.trapElement] }
-            if kinds.contains(.expireCertificate) { settings.certificateSeconds = 45 }
+            var settings = try Self.settings(scenario, options, in: self.folder)
+            if kinds.contains(.restore) {
+                let receiver = try DeadManSwitch()
+                deadMan = receiver
+                try Files.write(receiver.settings.utf8, to: "\(self.folder)/alarms.json")
+                settings.serveOptions += ["--alarms", "\(self.folder)/alarms.json"]
+            }
             if !kinds.isDisjoint(with: [.slowDisk, .clockJump, .powerCutAfterKill]) {
                 let shim = try ProcessShim.build(in: self.folder)
                 for node in 0..<scenario.nodes {
@@ -59,12 +62,35 @@ final class DrillStage: Sendable {
             }
         } catch {
             opened?.close()
+            deadMan?.stop()
             for disk in disks { SmallDisk.unmount(disk) }
             Files.removeTree(self.folder)
             throw error
         }
         self.shims = controls
         self.smallDisks = disks
+        self.deadMan = deadMan
+    }
+
+    private static func settings(
+        _ scenario: Scenario,
+        _ options: DrillOptions,
+        in folder: String
+    ) throws -> DrillCluster.Settings {
+        let kinds = Set(scenario.faults.map { $0.kind })
+        var settings = DrillCluster.Settings(executable: options.executable, folder: folder)
+        settings.isCluster = scenario.nodes > 1
+        settings.serveOptions = scenario.serveOptions
+        settings.groups = scenario.groups
+        settings.sites = scenario.sitesOfNodes
+        if !settings.isCluster, scenario.groups > 1 { settings.serveOptions += ["--groups", "\(scenario.groups)"] }
+        if kinds.contains(.trap) { settings.serveOptions += ["--trap-element", LoadModels.trapElement] }
+        if kinds.contains(.expireCertificate) { settings.certificateSeconds = 45 }
+        if kinds.contains(where: \.needsBackup) {
+            try Files.makeFolder("\(folder)/backups")
+            settings.backups = "\(folder)/backups"
+        }
+        return settings
     }
 
     private static func network(
@@ -91,8 +117,12 @@ final class DrillStage: Sendable {
     func start() throws {
         if !self.isForeign {
             for node in self.scenario.latecomers { self.cluster.change(node) { $0.isInCluster = false } }
+            for (node, site) in self.scenario.sitesOfNodes.enumerated() where site.isStandby {
+                self.cluster.change(node) { ($0.isInCluster, $0.isStandby) = (false, true) }
+            }
             try self.cluster.found()
             try self.cluster.startAll()
+            try self.cluster.startStandbys()
         }
         if let reason = self.cluster.notReady(seconds: 60) {
             throw DrillFailure("Expected a cluster that takes commands, but \(reason)")
@@ -124,6 +154,10 @@ final class DrillStage: Sendable {
             let request = HTTPRequest.deployment("\(model.rawValue).bpmn", LoadModels.xml(model))
             _ = try Self.require(&client, request, "the deployment of the model \(model.rawValue)")
         }
+        try self.addBallast(run: run, &client)
+        if self.cluster.settings.backups != nil {
+            _ = try self.cluster.report(["backup", "--server", self.cluster.addresses[0].description])
+        }
         guard self.scenario.load.registers > 0 else { return nil }
         _ = try Self.require(
             &client,
@@ -138,6 +172,26 @@ final class DrillStage: Sendable {
         ])
         let creation = HTTPRequest.post("/v2/process-instances", body, idempotencyKey: "drill-registers-\(run)")
         return try Self.require(&client, creation, "the instance with the registers").text("processInstanceKey")
+    }
+
+    /// How many instances make the ballast, each with a quarter of a megabyte.
+    var ballastCount: Int { 4 * self.scenario.load.ballastMegabytes }
+
+    private func addBallast(run: String, _ client: inout RetryingClient) throws {
+        guard self.ballastCount > 0 else { return }
+        _ = try Self.require(&client, .deployment("ballast.bpmn", LoadModels.ballastXML), "the deployment of ballast")
+        // Text that does not shrink much.
+        var random = SplitMix64(seed: 1)
+        let text = String(decoding: (0..<250_000).map { _ in UInt8(48 + random.next(below: 43)) }, as: UTF8.self)
+        let body = JSONValue(members: [
+            "processDefinitionId": .string(LoadModels.ballastProcess),
+            "variables": JSONValue(members: ["drillId": .string("ballast"), "text": .string(text)]),
+        ])
+        var creation = HTTPRequest.post("/v2/process-instances", body)
+        for number in 0..<self.ballastCount where !Interruption.signal.value {
+            creation.idempotencyKey = "drill-ballast-\(run)-\(number)"
+            _ = try Self.require(&client, creation, "an instance of the ballast")
+        }
     }
 
     private static func require(
@@ -180,6 +234,7 @@ final class DrillStage: Sendable {
     func takeDown() {
         if !self.isForeign { self.cluster.stopAll() }
         self.network.close()
+        self.deadMan?.stop()
         self.guardian?.dismiss()
         for disk in self.smallDisks { SmallDisk.unmount(disk) }
         if !self.options.keepsFolder { Files.removeTree(self.folder) }

@@ -22,6 +22,10 @@ package struct FaultRecord: Hashable, Sendable {
     package var ended: Double?
     /// The moment from which the next acknowledged command is awaited.
     package var recoveryBase: Double
+    /// Seconds from the fault to its alarm; nil where none was waited for.
+    package var detection: Double?
+    /// Nil where nothing may be lost.
+    var loss: AnnouncedLoss?
     package var proofs: [Proof] = []
     /// Why it could not be done or undone as planned.
     package var failure: String?

@@ -19,6 +19,10 @@ package struct Expectations: Hashable, Sendable {
     package var alarms: [AlarmSign]
     /// While a majority is away, commands are refused with words about the quorum, and stale reads are answered.
     package var refusesWithoutQuorum: Bool
+    /// Longest allowed time from a fault to its alarm, in seconds.
+    package var detectionMaximum: Double?
+    /// Kinds of alarms that must never be raised.
+    package var noAlarms: [String] = []
 }
 
 /// A sign of trouble for operators.

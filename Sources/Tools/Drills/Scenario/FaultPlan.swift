@@ -79,6 +79,20 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     /// `kill -9` for good; after `lasting` the cluster makes the node's replicas anew.
     case lose
     case addGroups = "add-groups"
+    /// A minority loses its machines; after `lasting` new ones take their place by `cluster replace`.
+    case replace
+    /// A majority loses its machines; after `lasting` the survivors make a new cluster by `recover`.
+    case recover
+    /// All machines are lost; after `lasting` the backup is restored.
+    case restore
+    /// After `lasting` all nodes are stopped, and the backup is restored to the moment of the fault.
+    case rewind
+    /// Other programs keep all processors busy.
+    case busy
+
+    /// Whether it ends with a new cluster, which may lack what was acknowledged last.
+    var foundsCluster: Bool { self == .recover || self.needsBackup }
+    var needsBackup: Bool { self == .restore || self == .rewind }
 
     /// Whether links have to be under the drill's control.
     package var needsLinks: Bool {
@@ -86,7 +100,8 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .cut, .cutOneWay, .slowLinks, .lossyLinks: true
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .fillDisk, .slowDisk, .clockJump,
             .expireCertificate, .garbage, .trap, .runaway, .rotHistory, .rotState, .flipBits, .amnesia,
-            .powerCutAfterKill, .join, .drain, .retire, .lose, .addGroups:
+            .powerCutAfterKill, .join, .drain, .retire, .lose, .addGroups, .replace, .recover, .restore, .rewind,
+            .busy:
             false
         }
     }
@@ -96,7 +111,8 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         switch self {
         case .transfer, .wipe, .rollingRestart, .expireCertificate, .garbage, .rotHistory, .rotState: true
         case .powerCutAfterKill, .flipBits, .join, .drain, .retire, .lose, .addGroups: true
-        case .cut, .cutOneWay, .slowLinks, .lossyLinks: true
+        case .cut, .cutOneWay, .slowLinks, .lossyLinks, .replace, .recover, .restore, .rewind: true
+        case .busy: false
         case .kill, .pause, .stop, .restartAll, .fillDisk, .slowDisk, .clockJump, .trap, .runaway, .amnesia: false
         }
     }
@@ -113,7 +129,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .runaway: ["limit"]
         case .flipBits: ["bits"]
         case .addGroups: ["total"]
-        case .join, .drain, .retire, .lose: []
+        case .join, .drain, .retire, .lose, .replace, .recover, .restore, .rewind, .busy: []
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .cut, .cutOneWay, .fillDisk,
             .expireCertificate, .garbage, .trap, .rotHistory, .rotState, .amnesia, .powerCutAfterKill:
             []
@@ -129,6 +145,8 @@ package enum FaultTarget: Hashable, Sendable, CustomStringConvertible {
     case majority
     case all
     case node(Int)
+    /// All nodes of a site.
+    case site(String)
 
     package var description: String {
         switch self {
@@ -137,6 +155,7 @@ package enum FaultTarget: Hashable, Sendable, CustomStringConvertible {
         case .majority: "majority"
         case .all: "all"
         case .node(let number): "node \(number)"
+        case .site(let name): "site \(name)"
         }
     }
 }

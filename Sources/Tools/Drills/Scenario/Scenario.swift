@@ -17,6 +17,11 @@ package struct Scenario: Hashable, Sendable {
     package var serveOptions: [String]
     /// How many groups of instances the cluster is founded with.
     package var groups = 1
+    /// Empty, or where all nodes stand: the first ones at the first site, and so on.
+    package var sites: [SitePlan] = []
+
+    /// By node, counted from 0; empty without sites.
+    var sitesOfNodes: [SitePlan] { self.sites.flatMap { Array(repeating: $0, count: $0.nodes) } }
 
     /// The nodes that are not there until a fault lets them join, counted from 0.
     var latecomers: [Int] {
@@ -32,8 +37,23 @@ package struct Scenario: Hashable, Sendable {
             for index in result.faults.indices { result.faults[index].times = min(result.faults[index].times, times) }
         }
         if let finish = variant.finishAll { result.expectations.finishAll = finish }
+        if let ballast = variant.ballastMegabytes { result.load.ballastMegabytes = ballast }
+        if let lasting = variant.lasting {
+            for (index, fault) in result.faults.enumerated() {
+                result.faults[index].lasting = min(fault.lasting, lasting)
+            }
+        }
         return result
     }
+}
+
+/// Nodes that stand, and may fail, together.
+package struct SitePlan: Hashable, Sendable {
+    package var name: String
+    package var nodes: Int
+    package var electionPriority: Int
+    /// Whether its nodes are learners.
+    package var isStandby: Bool
 }
 
 /// How nodes reach each other.
@@ -60,6 +80,9 @@ package struct ShortVariant: Hashable, Sendable {
     /// The largest number of repetitions of each fault.
     package var times: Int?
     package var finishAll: Double?
+    /// The longest that a fault lasts.
+    package var lasting: Double?
+    package var ballastMegabytes: Int?
 }
 
 /// Kinds of process instances that the load mixes.
@@ -90,6 +113,8 @@ package struct LoadPlan: Hashable, Sendable {
     package var registerClientsPerNode: Int
     /// Pause of a register client behind each operation, in seconds.
     package var registerPause: Double
+    /// Variables of instances that are there before the load begins, and wait all the time.
+    package var ballastMegabytes = 0
 
     package var totalPerSecond: Double { self.instancesPerSecond.values.reduce(0, +) }
 }

@@ -3,7 +3,7 @@ enum ScenarioBuilder {
     static func file(_ root: DocumentNode) throws(ScenarioError) -> ScenarioFile {
         let keys = [
             "name", "hypothesis", "stop", "nodes", "network", "duration", "load", "faults", "expectations",
-            "serveOptions", "short", "groups",
+            "serveOptions", "short", "groups", "sites",
         ]
         let members = try root.members(keys)
         for key in ["name", "hypothesis", "stop", "duration", "load", "faults", "expectations"]
@@ -17,6 +17,8 @@ enum ScenarioBuilder {
         let needsLinks = faults.contains { $0.kind.needsLinks }
         let network: NetworkChoice =
             try members["network"]?.choice(NetworkChoice.self) ?? (needsLinks ? .links : .plain)
+        var sites: [SitePlan] = []
+        for item in try members["sites"]?.items(limit: 7) ?? [] { sites.append(try Self.site(item)) }
         let scenario = Scenario(
             name: try Self.name(members["name"] ?? root),
             hypothesis: try (members["hypothesis"] ?? root).text(),
@@ -28,8 +30,10 @@ enum ScenarioBuilder {
             faults: faults,
             expectations: try Self.expectations(members["expectations"] ?? root),
             serveOptions: options,
-            groups: try members["groups"]?.integer(1...32) ?? 1
+            groups: try members["groups"]?.integer(1...32) ?? 1,
+            sites: sites
         )
+        if let node = members["sites"] { try Self.checkSites(scenario, node) }
         try Self.check(scenario, faultNodes: members["faults"] ?? root)
         return ScenarioFile(scenario: scenario, short: try members["short"].map(Self.short))
     }
@@ -43,9 +47,31 @@ enum ScenarioBuilder {
         return name
     }
 
+    private static func site(_ node: DocumentNode) throws(ScenarioError) -> SitePlan {
+        let members = try node.members(["name", "nodes", "electionPriority", "standby"])
+        guard let name = members["name"] else { throw node.error("Expected the key 'name'") }
+        return SitePlan(
+            name: try Self.name(name),
+            nodes: try members["nodes"]?.integer(1...7) ?? 1,
+            electionPriority: try members["electionPriority"]?.integer(0...100) ?? 50,
+            isStandby: try members["standby"]?.flag() ?? false
+        )
+    }
+
+    private static func checkSites(_ scenario: Scenario, _ node: DocumentNode) throws(ScenarioError) {
+        let count = scenario.sitesOfNodes.count
+        guard count == scenario.nodes, count > 1 else {
+            throw node.error("Expected sites for the \(scenario.nodes) nodes of a cluster, but they have \(count)")
+        }
+        if scenario.sites.contains(where: \.isStandby), scenario.groups > 1 || scenario.sites[0].isStandby {
+            throw node.error("Expected one group and a first site of voters beside a standby site")
+        }
+    }
+
     private static func load(_ node: DocumentNode) throws(ScenarioError) -> LoadPlan {
         let members = try node.members([
             "instancesPerSecond", "clients", "workersPerNode", "registers", "registerClientsPerNode", "registerPause",
+            "ballastMegabytes",
         ])
         var rates: [LoadModel: Double] = [:]
         let models = try members["instancesPerSecond"]?.members(LoadModel.allCases.map { $0.rawValue }) ?? [:]
@@ -58,7 +84,8 @@ enum ScenarioBuilder {
             workersPerNode: try members["workersPerNode"]?.integer(0...8) ?? 1,
             registers: try members["registers"]?.integer(0...64) ?? 0,
             registerClientsPerNode: try members["registerClientsPerNode"]?.integer(1...8) ?? 2,
-            registerPause: try members["registerPause"]?.duration(0...10) ?? 0.02
+            registerPause: try members["registerPause"]?.duration(0...10) ?? 0.02,
+            ballastMegabytes: try members["ballastMegabytes"]?.integer(0...100_000) ?? 0
         )
     }
 
@@ -99,9 +126,12 @@ enum ScenarioBuilder {
         case "follower": return .follower
         case "majority": return .majority
         case "all": return .all
+        case let text where text.hasPrefix("site "): return .site(String(text.dropFirst(5)))
         case let text:
             guard text.hasPrefix("node "), let number = Int(text.dropFirst(5)), (1...7).contains(number) else {
-                throw node.error("Expected leader, follower, majority, all or 'node N', but got '\(text.prefix(60))'")
+                throw node.error(
+                    "Expected leader, follower, majority, all, 'node N' or 'site NAME', but got '\(text.prefix(60))'"
+                )
             }
             return .node(number)
         }
@@ -110,7 +140,7 @@ enum ScenarioBuilder {
     private static func expectations(_ node: DocumentNode) throws(ScenarioError) -> Expectations {
         let members = try node.members([
             "recovery", "availability", "nothingLost", "nothingDoubled", "linearizable", "digestsEqual", "finishAll",
-            "alarms", "refusesWithoutQuorum",
+            "alarms", "refusesWithoutQuorum", "detection", "noAlarms",
         ])
         let recovery = try members["recovery"]?.members(["p50", "max"]) ?? [:]
         var alarms: [AlarmSign] = []
@@ -122,6 +152,8 @@ enum ScenarioBuilder {
             default: throw item.error("Expected either 'log' or 'metric'")
             }
         }
+        var noAlarms: [String] = []
+        for item in try members["noAlarms"]?.items(limit: 16) ?? [] { noAlarms.append(try Self.name(item)) }
         return Expectations(
             recoveryMedian: try recovery["p50"]?.duration(0.001...3_600),
             recoveryMaximum: try recovery["max"]?.duration(0.001...3_600),
@@ -132,16 +164,20 @@ enum ScenarioBuilder {
             digestsEqual: try members["digestsEqual"]?.flag() ?? true,
             finishAll: try members["finishAll"]?.duration(1...86_400) ?? 60,
             alarms: alarms,
-            refusesWithoutQuorum: try members["refusesWithoutQuorum"]?.flag() ?? false
+            refusesWithoutQuorum: try members["refusesWithoutQuorum"]?.flag() ?? false,
+            detectionMaximum: try members["detection"]?.duration(0.001...3_600),
+            noAlarms: noAlarms
         )
     }
 
     private static func short(_ node: DocumentNode) throws(ScenarioError) -> ShortVariant {
-        let members = try node.members(["duration", "times", "finishAll"])
+        let members = try node.members(["duration", "times", "finishAll", "lasting", "ballastMegabytes"])
         return ShortVariant(
             duration: try members["duration"]?.duration(1...3_600),
             times: try members["times"]?.integer(1...10_000),
-            finishAll: try members["finishAll"]?.duration(1...3_600)
+            finishAll: try members["finishAll"]?.duration(1...3_600),
+            lasting: try members["lasting"]?.duration(0...3_600),
+            ballastMegabytes: try members["ballastMegabytes"]?.integer(0...100_000)
         )
     }
 
@@ -161,6 +197,12 @@ enum ScenarioBuilder {
                 guard case .node = fault.target, scenario.groups > 1 else {
                     throw node.error("Expected several groups and a target like 'node 4' for \(fault.kind.rawValue)")
                 }
+            }
+            if case .site(let name) = fault.target, !scenario.sites.contains(where: { $0.name == name }) {
+                throw node.error("Expected a site that is listed under 'sites', but got '\(name.prefix(60))'")
+            }
+            if fault.kind.foundsCluster, scenario.load.registers > 0 {
+                throw node.error("Expected no registers with the fault \(fault.kind.rawValue), which loses writes")
             }
             if fault.target == .follower, scenario.nodes < 2 {
                 throw node.error("Expected more than one node for the target follower")

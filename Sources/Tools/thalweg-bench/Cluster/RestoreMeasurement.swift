@@ -3,11 +3,8 @@ import ProcessKit
 
 /// How long an empty node takes to receive everything, beside a plain copy of as many bytes through TLS.
 struct RestoreMeasurement {
-    private static let ratioAim = 2.0
+    private static let ratioAim = 1.5
     private static let limitSeconds = 1_800.0
-    /// Bytes of text in each instance.
-    private static let variableBytes = 64 << 10
-    private static let clients = 8
 
     let megabytes: Int
 
@@ -16,9 +13,8 @@ struct RestoreMeasurement {
         let cluster = try ThalwegCluster(executable, in: folder, at: places)
         defer { cluster.stop() }
         _ = try cluster.deploy(model)
-        let count = max(1, self.megabytes * 1_000_000 / Self.variableBytes)
         Progress.line("cluster.restore: filling \(self.megabytes) MB")
-        _ = try Creation(count: count, clients: Self.clients).run(cluster.endpoints, body: self.body(model))
+        let count = try Ballast(megabytes: self.megabytes).create(model, at: cluster.endpoints)
         let leader = try cluster.leader()
         guard let status = try cluster.status(of: leader) else { throw BenchError("Expected a leader, but it is gone") }
 
@@ -85,21 +81,5 @@ struct RestoreMeasurement {
             }
         }
         return found.path
-    }
-
-    /// Text that does not shrink much, the same in each run.
-    private func body(_ model: Model) -> String {
-        var state: UInt64 = 0x9E37_79B9_7F4A_7C15
-        var text: [UInt8] = []
-        text.reserveCapacity(Self.variableBytes)
-        let digits = Array("0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_".utf8)
-        while text.count < Self.variableBytes {
-            state ^= state << 13
-            state ^= state >> 7
-            state ^= state << 17
-            text.append(digits[Int(state >> 58)])
-        }
-        let variable = String(decoding: text, as: UTF8.self)
-        return "{\"processDefinitionId\":\"\(model.processID)\",\"variables\":{\"text\":\"\(variable)\"}}"
     }
 }

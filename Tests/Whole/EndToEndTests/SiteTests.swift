@@ -3,8 +3,8 @@ import JSON
 import ProcessKit
 import Testing
 
-/// The loss of a site in each layout of docs/recovery.md. Each drill prints its figures.
-@Suite(.timeLimit(.minutes(5)), .serialized) struct SiteDrillTests {
+/// What operators can and cannot do with sites. Their loss under load is rehearsed by *DisasterDrillTests*.
+@Suite(.timeLimit(.minutes(5)), .serialized) struct SiteTests {
     private static func launch(_ cluster: TestCluster, _ node: Int, _ site: String, priority: Int = 50) async throws {
         try await onOwnThread { try cluster[node].launch(["--site", site, "--election-priority", "\(priority)"]) }
     }
@@ -26,58 +26,6 @@ import Testing
         try await server.insist(.deployment([("one-task.bpmn", try Files.read(Locations.example("one-task")))]))
     }
 
-    /// Kills nodes, and returns when that was and how long it took a survivor to notice.
-    private static func lose(
-        _ nodes: [Int],
-        of cluster: TestCluster,
-        seenBy survivor: Int
-    ) async throws -> (time: ContinuousClock.Instant, detection: Duration) {
-        let time = ContinuousClock.now
-        for node in nodes { try await cluster[node].kill() }
-        try await until("the loss to be noticed", at: cluster[survivor]) { members in
-            nodes.allSatisfy { members[$0 - 1]["isConnected"].boolValue == false }
-        }
-        return (time, time.duration(to: .now))
-    }
-
-    private static func tell(_ drill: String, _ loss: (time: ContinuousClock.Instant, detection: Duration), lost: Int) {
-        let times = [loss.detection, loss.time.duration(to: .now)].map { Int($0 / .milliseconds(1)) }
-        print("\(drill): noticed after \(times[0]) ms, serving after \(times[1]) ms, \(lost) instances lost")
-    }
-
-    @Test func `2-2-1 serves on without a site, which is then replaced`() async throws {
-        try await TestCluster.with(founders: 5, spares: 2) { cluster in
-            for (node, site) in zip(1..., ["north", "north", "south", "south", "third"]) {
-                try await Self.launch(cluster, node, site)
-            }
-            try await cluster.untilHealthy(3)
-            try await Self.deploy(at: cluster[3])
-            try await cluster[3].insist(.post("/thalweg/v1/cluster/transfer-leadership", #"{"nodeId":1}"#))
-            var keys = try await cluster[3].createTasks(10)
-            let newcomers = [try await Self.newcomer(cluster, 6), try await Self.newcomer(cluster, 7)]
-            try await cluster[3].expectRefusal(["cluster", "replace", "3"] + newcomers[0], "it is connected")
-
-            let loss = try await Self.lose([1, 2], of: cluster, seenBy: 3)
-            keys.formUnion(try await cluster[3].createTasks(1))
-            Self.tell("site lost, 2-2-1", loss, lost: keys.subtracting(try await cluster[4].instanceKeys()).count)
-            for (node, options) in zip(6..., newcomers) {
-                // On a busy machine a leader may not have heard of a majority lately, and refuses to remove anyone.
-                _ = try await eventually("a replacement", within: .seconds(60)) {
-                    try? await cluster[3].report(["cluster", "replace", "1", "2"] + options)
-                }
-                try await Self.launch(cluster, node, "east")
-            }
-
-            try await Self.until("five voters", at: cluster[3]) { members in
-                members.filter { $0.text("role") == "voter" }.map { $0.text("site") }
-                    == ["south", "south", "third", "east", "east"]
-            }
-            let status = try await cluster[3].client(["cluster", "status"])
-            #expect(status.output.contains("site east (nodes 6, 7): the other sites are a majority"), "\(status)")
-            #expect(try await cluster[7].instanceKeys() == keys)
-        }
-    }
-
     @Test func `groups spread over sites, and a node that lacks one backs up all of them`() async throws {
         try await TestCluster.with(founders: 4, spares: 2) { cluster in
             let options = try cluster[1].backupOptions() + ["--site", "north"]
@@ -88,6 +36,8 @@ import Testing
             try await Self.until("one replica of each group per site", at: cluster[1]) { members in
                 members.map { $0["votesIn"].arrayValue?.count } == [1, 1, 2, 2]
             }
+            let standby = ["cluster", "join", "--standby"] + (try await Self.newcomer(cluster, 5))
+            try await cluster[1].expectRefusal(standby, "a standby site is not supported")
             try await cluster[1].insist(
                 .post("/thalweg/v1/cluster/placement/drain", #"{"nodeId":1,"isDraining":true}"#)
             )
@@ -120,13 +70,18 @@ import Testing
     }
 
     @Test func `the third vote hands the lead back, and remembers the site of a lost node`() async throws {
-        try await TestCluster.with { cluster in
+        try await TestCluster.with(spares: 1) { cluster in
             for (node, site, priority) in [(1, "north", 100), (2, "south", 50), (3, "third", 0)] {
                 try await Self.launch(cluster, node, site, priority: priority)
             }
             _ = try await eventually("saved labels", within: .seconds(60)) {
                 Files.text("\(cluster[3].data)/sites")?.firstRange(of: "1 100 north")
             }
+            try await cluster.untilHealthy(3)
+            let replace = ["cluster", "replace", "3"] + (try await Self.newcomer(cluster, 4))
+            try await cluster[3].expectRefusal(replace, "it is connected")
+            let status = try await cluster[3].client(["cluster", "status"])
+            #expect(status.output.contains("site north (node 1): the other sites are a majority"), "\(status)")
             try await cluster[1].kill()
             try await cluster[3].kill()
             try await Self.launch(cluster, 3, "third", priority: 0)
@@ -144,10 +99,11 @@ import Testing
             try await Self.launch(cluster, 1, "main")
             try await Self.deploy(at: cluster[1])
             for node in 2...3 {
-                try await cluster[1].report(["cluster", "join"] + Self.newcomer(cluster, node))
+                try await cluster[1].report(["cluster", "join", "--standby"] + Self.newcomer(cluster, node))
                 try await Self.launch(cluster, node, "standby")
                 try await cluster.untilHealthy(node)
             }
+            try await cluster[1].expectRefusal(["cluster", "groups", "add", "--total", "2"], "node 2 is a learner")
             let id = try await cluster.status(1)["status"].text("clusterId")
             try await cluster[2].stop()
             var recover = ["recover", "--from", cluster[2].data, "--data", cluster[4].data]
@@ -167,12 +123,10 @@ import Testing
             recover += ["\(cluster.folder)/new-certs", "--new-ca", "\(cluster.folder)/new-ca"]
             let plan = try await cluster[2].client(recover)
             #expect(plan.ending == .exited(2) && plan.output.contains("No answer from node 1."), "\(plan)")
-            let loss = try await Self.lose([1], of: cluster, seenBy: 3)
             let report = try await cluster[2].report(recover + ["--confirm", id])
             try await cluster[4].start()
 
             let found = try await cluster[4].instanceKeys()
-            Self.tell("main site lost", loss, lost: kept.union(lost).subtracting(found).count)
             #expect(found == kept && report["brokenTransfers"].int64Value == 0)
             #expect(try await cluster[4].createTasks(4).isDisjoint(with: lost))
             try await cluster[4].finishAll()

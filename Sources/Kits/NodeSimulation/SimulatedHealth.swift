@@ -1,0 +1,220 @@
+import Alarms
+import Health
+import Identifiers
+import ProcessEngine
+import RaftCore
+import Randomness
+import ReplicaCore
+import Simulation
+import StateStore
+
+/// Every node's `HealthMonitor`, over the real consensus: alarms are commands of group 0, and are read from its state.
+/// Does what a node's `HealthRunner` does, and is the person who is notified.
+final class SimulatedHealth {
+    /// What one process of a node keeps.
+    private final class Watch {
+        let host: SimulatedHost
+        let life: Int
+        var monitor: HealthMonitor
+        var book = AlarmBook()
+        var bookRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
+        /// The last term in which it led with all that was committed before.
+        var ledTerm: Term?
+        var links: [NodeID: NodeFacts.Link] = [:]
+        /// The notifications that it has delivered for the cluster, with the term in which it led.
+        var delivered: [String: Term] = [:]
+
+        init(_ host: SimulatedHost, now: WallTime) {
+            var policy = AlarmPolicy()
+            policy.clearDelaySeconds = 1
+            policy.routes = [AlarmRoute(channel: "pager", audience: .people)]
+            self.host = host
+            self.life = host.life
+            self.monitor = HealthMonitor(node: host.id, policy: policy, now: now)
+        }
+
+        var isRunning: Bool { self.host.life == self.life && self.host.isUp }
+    }
+
+    /// Within so many milliseconds everybody who runs has seen that another node runs and can be reached.
+    private static let noticeTime = 3 * Int(HealthMonitor.tickInterval)
+    /// For a crash to be on record, with some elections that fail before.
+    private static let detectionTime = 5_000
+    /// For everything to clear and be told: clear delays, summaries and the longest pause after a failed attempt.
+    private static let restTime = 120_000
+
+    private unowned let world: NodeWorld
+    private var watches: [NodeID: Watch] = [:]
+    /// When each node was last seen to be down, paused or cut off.
+    private var lastTrouble: [NodeID: Int] = [:]
+    /// The lives after which a node's host was silent, and did not refuse connections, by node.
+    private var endings: [NodeID: (life: Int, isSilent: Bool)] = [:]
+    /// What the person was last told of each alarm by a node that spoke for the cluster.
+    private var told: [String: AlarmState] = [:]
+
+    init(_ world: NodeWorld) { self.world = world }
+
+    /// By a clock that never jumps.
+    private var now: WallTime { NodeWorld.epoch + Int64(self.world.now) }
+
+    func begin(on host: SimulatedHost) {
+        guard host.isUp else { return }
+        let watch = Watch(host, now: self.now)
+        self.watches[host.id] = watch
+        self.lastTrouble[host.id] = self.world.now
+        if let group = host.group(.cluster) { self.readAlarms(of: group) }
+        self.planTick(watch)
+    }
+
+    func clear() { self.watches = [:] }
+
+    /// Called after each turn of a group. Only what is committed counts: an open batch has its effects in the state.
+    func readAlarms(of group: HostedGroup) {
+        let replica = group.replica
+        guard group.number == .cluster, let watch = self.watches[group.host.id], watch.isRunning,
+            !replica.hasOpenBatch, replica.damage == nil
+        else { return }
+        if watch.bookRead != (replica.appliedIndex, group.generation) {
+            guard let book = try? AlarmBook(reading: group.state) else { return }
+            (watch.book, watch.bookRead) = (book, (replica.appliedIndex, group.generation))
+        }
+        if replica.isReady { watch.ledTerm = replica.term }
+    }
+
+    // MARK: Ticks
+
+    private func planTick(_ watch: Watch) {
+        self.world.plan(on: watch.host, after: Int(HealthMonitor.tickInterval)) { [unowned self] in
+            guard let replica = watch.host.group(.cluster)?.replica else { return }
+            let isCurrent = replica.term == watch.ledTerm && replica.damage == nil
+            let shared = SharedAlarms(book: watch.book, isCurrent: isCurrent)
+            let facts = self.measure(watch)
+            let actions = watch.monitor.tick(facts, shared: shared, now: self.now)
+            self.checkNobodyIsWronged(by: watch)
+            for action in actions where watch.isRunning { self.perform(action, watch, term: replica.term) }
+            if watch.isRunning { self.planTick(watch) }
+        }
+    }
+
+    private func measure(_ watch: Watch) -> NodeFacts {
+        let host = watch.host
+        var facts = NodeFacts()
+        for group in host.groups {
+            let (replica, members) = (group.replica, group.replica.configuration)
+            facts.groups[group.number] = members.allMembers.sorted().map {
+                NodeFacts.Member(node: $0, isVoter: members.allVoters.contains($0))
+            }
+            var progress = ReplicaProgress(group: group.number)
+            (progress.isLeader, progress.term) = (group.isLeader, replica.term)
+            (progress.commitIndex, progress.appliedIndex) = (replica.commitIndex, replica.appliedIndex)
+            facts.replicas.append(progress)
+            if group.work != nil { facts.openWrites[group.number] = UInt64(group.lastWrite) }
+        }
+        facts.members = facts.groups[.cluster] ?? []
+        if self.world.isHung(host) { facts.openProbe = UInt64(host.hungUntil) }
+        facts.disk = host.space
+        facts.isRefusingCommands = host.isDiskFull
+        facts.backlog = NodeFacts.Backlog()
+        for other in self.world.hosts where other !== host { self.measureLink(to: other, watch) }
+        facts.links = watch.links
+        return facts
+    }
+
+    private func measureLink(to other: SimulatedHost, _ watch: Watch) {
+        let isCut = self.world.isCut(other.id, watch.host.id) || self.world.isCut(watch.host.id, other.id)
+        if !other.isUp, self.endings[other.id]?.life != other.life {
+            self.endings[other.id] = (other.life, self.world.random.next(below: 2) == 0)
+        }
+        let isHeard = other.isUp && !isCut && other.pausedUntil <= self.world.now
+        if !isHeard { self.lastTrouble[other.id] = self.world.now }
+        // The transport's own pings.
+        watch.links[other.id, default: NodeFacts.Link()].receivedBytes += isHeard ? 1 : 0
+        watch.links[other.id]?.isRefused = !other.isUp && !isCut && self.endings[other.id]?.isSilent == false
+    }
+
+    private func perform(_ action: HealthAction, _ watch: Watch, term: Term) {
+        switch action {
+        case .send(let heartbeat, let nodes):
+            for node in nodes {
+                self.world.carry(from: watch.host.id, to: node) { [unowned self] in
+                    self.world.plan(on: self.world.host(node), after: 0) { [unowned self] in
+                        self.watches[node]?.monitor.receive(heartbeat, from: watch.host.id, now: self.now)
+                    }
+                }
+            }
+        case .record(let changes):
+            let command = Command(ChangeAlarms(changes, at: GroupTime(by: self.now)))
+            self.world.gateway.submit(command, to: .cluster, key: nil, at: watch.host, 5_000, nil) {
+                [unowned self] outcome in
+                let isDone = if case .answered(.done) = outcome { true } else { false }
+                watch.monitor.recorded(isDone: isDone, now: self.now)
+            }
+        case .notify(let notice):
+            let isAccepted = !self.world.chance(200)
+            if isAccepted { self.receive(notice, from: watch, term: term) }
+            self.world.plan(on: watch.host, after: self.world.draw(1...300)) { [unowned self] in
+                watch.monitor.notified(channel: notice.channel, error: isAccepted ? nil : "it is down", now: self.now)
+            }
+        case .mayLead(let may): self.world.object(.disk, isRaised: !may, to: watch.host)
+        case .leave(let reason):
+            self.world.violation("no disk hangs for a minute, but \(watch.host.id) left: \(reason)")
+        }
+    }
+
+    // MARK: What must hold
+
+    private func checkNobodyIsWronged(by watch: Watch) {
+        for entry in watch.monitor.picture.nodes where entry.liveness.isDown {
+            let quiet = self.world.now - (self.lastTrouble[entry.node] ?? 0)
+            guard quiet > Self.noticeTime else { continue }
+            self.world.violation("no alarm without a cause: \(watch.host.id) takes \(entry.node) for \(entry.liveness)")
+        }
+    }
+
+    private func receive(_ notice: AlarmNotice, from watch: Watch, term: Term) {
+        self.world.count(.notified)
+        guard !notice.isWithoutQuorum else { return }
+        for alarm in notice.alarms { self.told[alarm.record.name] = alarm.state }
+        guard watch.delivered.updateValue(term, forKey: notice.id) == term else { return }
+        self.world.violation("one notification while the leader lasts: \(watch.host.id) repeats \(notice.id)")
+    }
+
+    /// In the healed world all alarms clear. Then a node crashes: that is recorded and told, and so is its return.
+    func checkAtTheEnd() {
+        guard let leader = self.world.newestLeader(of: .cluster) else { return }
+        let voters = leader.replica.configuration.voters
+        // About a member that is gone for good the alarms rightly stay.
+        guard leader.replica.configuration.allMembers.allSatisfy({ !self.world.host($0).isGone }),
+            self.awaitRest(), voters.count >= 3
+        else { return }
+        let victim = self.world.host(voters[self.world.random.next(below: voters.count)])
+        let alarm = "node-down:node-\(victim.id)"
+        self.world.end(victim)
+        guard self.await("\(alarm) is on record", within: Self.detectionTime, { self.book?[alarm]?.isOpen == true }),
+            self.await("\(alarm) is told", within: Self.restTime, { self.told[alarm] == .raised })
+        else { return }
+        self.world.start(victim)
+        _ = self.awaitRest()
+    }
+
+    /// As the leader of group 0 has it.
+    private var book: AlarmBook? { self.world.newestLeader(of: .cluster).flatMap { self.watches[$0.host.id]?.book } }
+
+    private func awaitRest() -> Bool {
+        self.await("all alarms clear, and whoever heard of one hears of its end", within: Self.restTime) {
+            let members = self.world.newestLeader(of: .cluster)?.replica.configuration.allMembers ?? []
+            return self.book?.alarms.contains(where: \.isOpen) == false
+                && members.allSatisfy { self.watches[$0]?.monitor.ownBook == nil }
+                && self.told.values.allSatisfy { $0 == .cleared }
+        }
+    }
+
+    private func await(_ claim: String, within time: Int, _ holds: () -> Bool) -> Bool {
+        if self.world.run(until: self.world.now + time, holds) { return true }
+        guard !self.world.hasViolation else { return false }
+        let open = self.book?.alarms.filter(\.isOpen).map(\.name) ?? []
+        let untold = self.told.filter { $0.value != .cleared }.keys.sorted()
+        self.world.violation("liveness: \(claim); open: \(open), not told as cleared: \(untold)")
+        return false
+    }
+}

@@ -1,0 +1,82 @@
+/// The time of which `restore` or `recover` has said that it may be lost. What was acknowledged in it is excused if it
+/// is missing; nothing else is. Times are seconds since the drill began.
+struct AnnouncedLoss: Hashable, Sendable {
+    /// How many acknowledged commands are really gone.
+    struct Tally: Hashable, Sendable {
+        var instances = 0
+        var messages = 0
+        var completions = 0
+
+        var text: String {
+            guard self != Tally() else { return "nothing" }
+            return "\(self.instances) instances, \(self.messages) messages, \(self.completions) completions of jobs"
+        }
+    }
+
+    /// Reports have whole milliseconds, and two clocks were read to convert them.
+    private static let rounding = 0.005
+    /// The margin that `docs/recovery.md` asks for with `--until`.
+    private static let margin = 1.0
+
+    /// By group: what was acknowledged before this is promised.
+    var since: [Int64: Double] = [:]
+    /// When no node of the old cluster ran any more.
+    var until: Double
+    /// Whether the loss is the purpose: then what was begun in that time must be gone.
+    var isWanted = false
+
+    /// - Parameter key: of what the command made or changed; it begins with its group.
+    func covers(_ acknowledgement: Acknowledgement?, of key: String?) -> Bool {
+        guard let acknowledgement, let since = self.start(for: key) else { return false }
+        return acknowledgement.answered >= since - Self.rounding && acknowledgement.sent < self.until
+    }
+
+    /// Whether an instance should not have survived.
+    func condemns(_ instance: BegunInstance) -> Bool {
+        guard self.isWanted, let since = self.start(for: instance.key) else { return false }
+        return instance.began > since + Self.margin && self.covers(instance.creation, of: instance.key)
+    }
+
+    private func start(for key: String?) -> Double? { key.flatMap { Int64($0) }.flatMap { self.since[$0 >> 51] } }
+}
+
+extension LedgerContents {
+    /// Whether an instance may wait for ever, because its message was never sent or may be lost.
+    func mayLackMessage(_ instance: BegunInstance) -> Bool {
+        guard instance.model == .message else { return false }
+        return instance.messageKey == nil
+            || self.losses.contains { $0.covers(instance.publication, of: instance.messageKey) }
+    }
+
+    /// Strikes out what is gone as it was announced, so that the audit judges all the rest.
+    mutating func excuseLosses(shownBy records: NodeRecords) -> AnnouncedLoss.Tally {
+        var tally = AnnouncedLoss.Tally()
+        for (id, instance) in self.instances.sorted(by: { $0.key < $1.key }) {
+            guard let key = instance.key else { continue }
+            let state = records.instances[key]
+            if state == nil, self.losses.contains(where: { $0.covers(instance.creation, of: key) }) {
+                self.instances[id] = nil
+                tally.instances += 1
+            } else if self.losses.contains(where: { $0.condemns(instance) }) {
+                self.violations.append("instance \(key) (\(id)) was begun after the restored moment, but is there")
+            } else if state == "ACTIVE", instance.messageKey != nil, self.mayLackMessage(instance) {
+                self.instances[id]?.messageKey = nil
+                tally.messages += 1
+            }
+        }
+        // A job whose completion was lost is gone, or was completed again.
+        let completions = self.jobs.filter { $0.outcome == .completed }
+        let latest = Dictionary(completions.map { ($0.job, $0.acknowledgement.sent) }, uniquingKeysWith: max)
+        let (losses, before) = (self.losses, self.jobs.count)
+        self.jobs.removeAll { report in
+            guard report.outcome == .completed,
+                losses.contains(where: { $0.covers(report.acknowledgement, of: report.job) })
+            else { return false }
+            let isShown = records.completedJobs[report.instance]?[report.element]?.contains(report.job) ?? false
+            let again = latest[report.job] ?? 0
+            return !isShown || losses.contains { report.acknowledgement.sent < $0.until && $0.until <= again }
+        }
+        tally.completions = before - self.jobs.count
+        return tally
+    }
+}

@@ -1,0 +1,45 @@
+import ArgumentParser
+
+/// What backups cost, and how long they take to restore.
+struct RecoveryCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recovery",
+        abstract: "A restore beside a plain copy, and what a backup costs the load beside it.",
+        discussion: """
+            How fast a node rejoins is 'cluster --only restore'; how fast failures are detected, the drills
+            chaos/detect-crash.yaml and chaos/detect-silence.yaml.
+
+            EXAMPLES
+              thalweg-bench recovery --json result.json
+              thalweg-bench recovery --quick
+            """
+    )
+
+    @OptionGroup var options: BenchOptions
+
+    @Option(help: "Megabytes of a backup: half of them state, half history.")
+    var megabytes = 1_000
+
+    @Option(help: "Counted seconds of the load before and after each backup.")
+    var seconds = 15.0
+
+    @Option(help: "Rounds of which the median is taken.")
+    var turns = 3
+
+    func validate() throws {
+        guard (2...100_000).contains(self.megabytes), (1...3_600).contains(self.seconds),
+            (1...100).contains(self.turns)
+        else { throw ValidationError("Expected 2 to 100,000 MB, 1 to 3,600 seconds and 1 to 100 turns") }
+    }
+
+    func run() throws {
+        try self.options.report { report, folder, launcher in
+            let measurement = BackupMeasurement(
+                megabytes: self.options.scaled(self.megabytes, minimum: 2),
+                load: self.options.load(seconds: self.seconds),
+                rounds: self.options.quick ? 1 : self.turns
+            )
+            try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
+        }
+    }
+}

@@ -1,0 +1,53 @@
+import Dispatch
+import Glibc
+import Logging
+import Synchronization
+
+/// Takes SIGTERM and SIGINT from the first moment of `serve`, so that a server that is told to stop while it starts
+/// ends as any other does: with a goodbye to its cluster, and with exit code 0.
+final class StopRequest: Sendable {
+    /// How long a start may go on after the signal. Then it is abandoned, which is as safe as any crash.
+    private static let startPatience = DispatchTimeInterval.seconds(5)
+
+    /// Ends once the server both listens and was told to stop.
+    let due: AsyncStream<Never>
+    private let continuation: AsyncStream<Never>.Continuation
+    private let state = Mutex((isRequested: false, isListening: false))
+    private let sources = Mutex<[any DispatchSourceSignal]>([])
+
+    init(logger: Logger) {
+        (due, continuation) = AsyncStream.makeStream()
+        // Until the server listens there is nothing to reload.
+        signal(SIGHUP) { _ in }
+        for number in [SIGTERM, SIGINT] {
+            // For the moment that the source takes to register.
+            signal(number) { _ in _exit(0) }
+            sources.withLock { sources in
+                let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
+                source.setEventHandler { self.request(logger) }
+                source.resume()
+                sources.append(source)
+            }
+        }
+    }
+
+    func serverListens() {
+        let isRequested = state.withLock { state in
+            state.isListening = true
+            return state.isRequested
+        }
+        if isRequested { continuation.finish() }
+    }
+
+    private func request(_ logger: Logger) {
+        let isListening = state.withLock { state in
+            state.isRequested = true
+            return state.isListening
+        }
+        if isListening { return continuation.finish() }
+        DispatchQueue.global().asyncAfter(deadline: .now() + Self.startPatience) {
+            if !self.state.withLock({ $0.isListening }) { _exit(0) }
+        }
+        logger.notice("told to stop while starting")
+    }
+}
