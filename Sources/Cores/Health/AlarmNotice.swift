@@ -65,9 +65,13 @@ package struct AlarmNotice: Hashable, Sendable {
 }
 
 extension AlarmBook {
-    /// All alarms: open ones first, then by severity, then by name.
+    /// All alarms: open ones first, then by severity, then causes before what they inhibit and what is over, then by
+    /// name.
     package func views(at now: GroupTime, where isWanted: (AlarmRecord) -> Bool) -> [AlarmView] {
-        func rank(_ alarm: AlarmRecord) -> Int { (alarm.isOpen ? 0 : 10) - Int(alarm.finding.severity.rawValue) }
+        func rank(_ alarm: AlarmRecord) -> Int {
+            let urgency = !alarm.isPresent ? 0 : alarm.finding.inhibitedBy == nil ? 2 : 1
+            return (alarm.isOpen ? 0 : 100) - 10 * Int(alarm.finding.severity.rawValue) - urgency
+        }
         return alarms.filter(isWanted).sorted { (rank($0), $0.name) < (rank($1), $1.name) }
             .map { AlarmView($0, in: self, at: now) }
     }

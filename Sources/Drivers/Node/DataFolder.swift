@@ -126,6 +126,14 @@ package final class DataFolder: Sendable {
         return descriptor
     }
 
+    /// Whether another process uses the folder now.
+    static func isLocked(_ path: String) -> Bool {
+        let descriptor = open("\(path)/lock", O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return flock(descriptor, LOCK_SH | LOCK_NB) != 0
+    }
+
     /// Writes into the lock's file who holds it, for whoever finds the folder in use.
     static func noteHolder(_ lock: Int32) {
         let text = "\(getpid())"

@@ -39,7 +39,9 @@ final class SimulatedHealth {
     /// Within so many milliseconds everybody who runs has seen that another node runs and can be reached.
     private static let noticeTime = 3 * Int(HealthMonitor.tickInterval)
     /// For a crash to be on record, with some elections that fail before.
-    private static let detectionTime = 5_000
+    private static let detectionTime = 4_000
+    /// What a detector that has seen many late heartbeats adds to that for a silent host.
+    private static let longestPatience = 5_000
     /// For everything to clear and be told: clear delays, summaries and the longest pause after a failed attempt.
     private static let restTime = 120_000
 
@@ -190,7 +192,10 @@ final class SimulatedHealth {
         let victim = self.world.host(voters[self.world.random.next(below: voters.count)])
         let alarm = "node-down:node-\(victim.id)"
         self.world.end(victim)
-        guard self.await("\(alarm) is on record", within: Self.detectionTime, { self.book?[alarm]?.isOpen == true }),
+        let isSilent = self.world.random.next(below: 2) == 0
+        self.endings[victim.id] = (victim.life, isSilent)
+        let limit = Self.detectionTime + (isSilent ? Self.longestPatience : 0)
+        guard self.await("\(alarm) is on record", within: limit, { self.book?[alarm]?.isOpen == true }),
             self.await("\(alarm) is told", within: Self.restTime, { self.told[alarm] == .raised })
         else { return }
         self.world.start(victim)
@@ -204,9 +209,14 @@ final class SimulatedHealth {
         self.await("all alarms clear, and whoever heard of one hears of its end", within: Self.restTime) {
             let members = self.world.newestLeader(of: .cluster)?.replica.configuration.allMembers ?? []
             return self.book?.alarms.contains(where: \.isOpen) == false
-                && members.allSatisfy { self.watches[$0]?.monitor.ownBook == nil }
+                && members.allSatisfy { self.watches[$0].map { Self.isAtRest($0.monitor) } ?? false }
                 && self.told.values.allSatisfy { $0 == .cleared }
         }
+    }
+
+    private static func isAtRest(_ monitor: HealthMonitor) -> Bool {
+        monitor.ownBook == nil && monitor.picture.hasQuorum == true
+            && monitor.picture.nodes.allSatisfy { $0.liveness == .up }
     }
 
     private func await(_ claim: String, within time: Int, _ holds: () -> Bool) -> Bool {

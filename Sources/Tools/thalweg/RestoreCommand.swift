@@ -37,6 +37,11 @@ struct FounderOptions: ParsableArguments {
         guard let certs, let address else { return nil }
         let own = try FormatOptions.address(address, "--address")
         if let newCa, access("\(certs)/\(CertificateFolder.certificateName)", F_OK) != 0 {
+            guard access("\(newCa)/\(CertificateFolder.authorityName)", F_OK) != 0 else {
+                throw ServeFailure(
+                    "Expected a new folder for --new-ca, but '\(newCa)' holds an authority; name another"
+                )
+            }
             let hosts = [try HostName(own.host)]
             let now = UTCTime.now()
             _ = try ClusterAuthority.create(in: newCa, clusterID: .random(), validity: Validity(now: now, days: 3_650))
@@ -137,7 +142,8 @@ struct RecoverCommand: AsyncParsableCommand {
 
     func run() async throws {
         var logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
-        logger.logLevel = .error
+        // Else the survivor repeats all its alarms in the middle of the plan.
+        logger.logLevel = .critical
         let survivor = NodeConfiguration(
             dataFolder: from,
             // The server's own retention is not known here, so nothing may expire.

@@ -101,6 +101,7 @@ import Testing
         world[4].condition = .frozen
         world.run(seconds: 10)
         #expect(world.book["node-down:node-3"]?.finding.inhibitedBy == "site-lost:site-b")
+        #expect(world.book.views(at: 0) { $0.isOpen }.first?.record.name == "site-lost:site-b", "the cause comes first")
 
         for node in [3, 4] {
             world.restart(node)

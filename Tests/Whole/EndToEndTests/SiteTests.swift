@@ -105,8 +105,9 @@ import Testing
             }
             try await cluster[1].expectRefusal(["cluster", "groups", "add", "--total", "2"], "node 2 is a learner")
             let id = try await cluster.status(1)["status"].text("clusterId")
-            try await cluster[2].stop()
             var recover = ["recover", "--from", cluster[2].data, "--data", cluster[4].data]
+            try await cluster[2].expectRefusal(recover, "Expected a stopped survivor")
+            try await cluster[2].stop()
             try await cluster[2].expectRefusal(recover + ["--confirm", id], "every group still has one")
             let kept = try await cluster[1].createTasks(10)
             #expect(try await cluster[3].instanceKeys() == kept)
@@ -120,7 +121,9 @@ import Testing
 
             recover += ["--wait", "5", "--address", "127.0.0.1:\(try FreePorts.find(1)[0])", "--certs"]
             try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/certs2"], "belongs to the old one")
-            recover += ["\(cluster.folder)/new-certs", "--new-ca", "\(cluster.folder)/new-ca"]
+            recover += ["\(cluster.folder)/new-certs", "--new-ca"]
+            try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/ca"], "a new folder for --new-ca")
+            recover += ["\(cluster.folder)/new-ca"]
             let plan = try await cluster[2].client(recover)
             #expect(plan.ending == .exited(2) && plan.output.contains("No answer from node 1."), "\(plan)")
             let report = try await cluster[2].report(recover + ["--confirm", id])

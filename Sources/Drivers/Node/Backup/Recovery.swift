@@ -38,6 +38,9 @@ package struct Recovery: Sendable {
             throw NodeFailure("Expected the data folder of a cluster's node, but '\(survivor.dataFolder)' is none")
         }
         try Restore.check(founder, replaces: settings.clusterID)
+        guard !DataFolder.isLocked(survivor.dataFolder) else {
+            throw NodeFailure("Expected a stopped survivor, but a server uses '\(survivor.dataFolder)'; stop it first")
+        }
         let target = try RestoreTarget(path: data)
         defer { target.discard() }
         progress("opening the survivor")
