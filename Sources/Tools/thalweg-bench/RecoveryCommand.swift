@@ -17,7 +17,7 @@ struct RecoveryCommand: ParsableCommand {
 
     @OptionGroup var options: BenchOptions
 
-    @Option(help: "Megabytes of a backup: half of them state, half history.")
+    @Option(help: "Megabytes of state; the history comes on top.")
     var megabytes = 1_000
 
     @Option(help: "Counted seconds of the load before and after each backup.")

@@ -54,7 +54,7 @@ import Testing
             let report = try await server.restore(from: server.backups, ["--until", moment])
 
             #expect(try await server.instanceKeys() == early)
-            #expect(report["groups"].arrayValue?.contains { $0["comparedDigests"].int64Value ?? 0 > 1 } == true)
+            #expect(report["groups"].arrayValue?.contains { $0["comparedDigests"].int64Value ?? 0 > 0 } == true)
             try await server.restore(from: server.backups)
             #expect(try await server.instanceKeys() == all)
             try await server.finishAll()

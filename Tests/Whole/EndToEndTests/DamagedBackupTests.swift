@@ -86,6 +86,13 @@ import Testing
             try await expect("as the server had it") {
                 try Self.rewrite(copy, chunks: { $0.runs[1].sample?.digest.low ^= 1 })
             }
+            try await expect("a state with digest") {
+                try Self.rewrite(copy) { (manifest: inout BackupManifest) in
+                    var snapshot = try SnapshotManifest(encoded: manifest.snapshots[1])
+                    snapshot.digest.low ^= 1
+                    manifest.snapshots[1] = try snapshot.encoded()
+                }
+            }
             try await expect("group 2 is missing") {
                 try Self.rewrite(copy, manifest: { $0.snapshots.removeLast() }, chunks: { $0.runs.removeLast() })
             }
@@ -143,7 +150,7 @@ import Testing
             let gaps = try await onOwnThread {
                 let target = try RestoreTarget(path: server.data)
                 let salvage = try BackupFolder(path: new)
-                let restored = try RollForward(salvage, until: nil, isSalvage: true, into: server.data) { _ in }
+                let restored = try RollForward(salvage, until: nil, for: .salvage, into: server.data) { _ in }
                 var report = restored.report
                 try target.finish(restored.groups, as: nil, noting: &report)
                 return restored.gaps

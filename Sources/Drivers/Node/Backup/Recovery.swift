@@ -82,7 +82,7 @@ package struct Recovery: Sendable {
 
         return try await offload {
             let backup = try BackupFolder(path: salvage)
-            let restored = try RollForward(backup, until: nil, isSalvage: true, into: data, progress: progress)
+            let restored = try RollForward(backup, until: nil, for: .salvage, into: data, progress: progress)
             try FileManager.default.removeItem(atPath: salvage)
             var report = restored.report
             report.set("survivors", Self.rows(groups, best: best))

@@ -30,7 +30,7 @@ package enum Restore {
     package static func verify(_ path: String, scratch: String, progress: @escaping Progress) throws -> [UInt8] {
         let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         defer { try? FileManager.default.removeItem(atPath: data) }
-        var report = try restore(path, until: nil, into: data, as: nil, progress)
+        var report = try restore(path, until: nil, for: .verify, into: data, as: nil, progress)
         for name in ["data", "clusterId", "nodeId"] { _ = report.remove(name) }
         return JSONValue.object(report).serialized()
     }
@@ -48,13 +48,15 @@ package enum Restore {
         as founder: ClusterSettings?,
         progress: @escaping Progress
     ) throws -> [UInt8] {
-        let report = try restore(path, until: until.map { WallTime($0) }, into: data, as: founder, progress)
+        let time = until.map { WallTime($0) }
+        let report = try restore(path, until: time, for: .restore, into: data, as: founder, progress)
         return JSONValue.object(report).serialized()
     }
 
     private static func restore(
         _ path: String,
         until: WallTime?,
+        for purpose: RollForward.Purpose,
         into data: String,
         as founder: ClusterSettings?,
         _ progress: @escaping Progress
@@ -63,7 +65,7 @@ package enum Restore {
         try check(founder, replaces: backup.manifest.clusterID)
         let target = try RestoreTarget(path: data)
         defer { target.discard() }
-        let restored = try RollForward(backup, until: until, into: data, progress: progress)
+        let restored = try RollForward(backup, until: until, for: purpose, into: data, progress: progress)
         var report = restored.report
         report.set("backup", .string(backup.path))
         progress("saving")

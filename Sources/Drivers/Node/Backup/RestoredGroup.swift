@@ -23,27 +23,27 @@ final class RestoredGroup {
     var voided: Set<LogIndex> = []
     /// Digests of the live state, by index.
     var samples: [LogIndex: StateDigest] = [:]
-    /// Counts the snapshot's own digest, too.
-    private(set) var comparedDigests = 1
+    /// Counts the snapshot's own digest, too, if its rows were summed up.
+    private(set) var comparedDigests: Int
     private let archiver: HistoryArchiver?
     private let replay = EntryReplay(catalogue: .installed)
 
-    /// Copies a snapshot, and checks its files against their hashes and its rows against their digest.
-    ///
-    /// - Parameter mayMove: whether the source is a scratch copy on the same file system.
-    init(_ snapshot: SnapshotManifest, from source: String, mayMove: Bool, into data: String) throws {
+    /// Copies a snapshot and checks its files against their hashes.
+    init(_ snapshot: SnapshotManifest, from source: String, for purpose: RollForward.Purpose, into data: String) throws
+    {
         group = snapshot.group
         let historyPath = group == .cluster ? nil : "\(data)/history"
         let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group)
-        let incoming = mayMove ? source : try folder.makeIncoming()
-        if !mayMove { try Self.copyAndCheck(snapshot, from: source, to: incoming) }
+        let incoming = purpose == .salvage ? source : try folder.makeIncoming()
+        if purpose != .salvage { try Self.copy(snapshot, from: source, to: incoming) }
+        comparedDigests = purpose == .restore ? 0 : 1
         try SnapshotInstaller.install(
             snapshot,
             from: incoming,
             as: Self.generation,
             current: 0,
             in: folder,
-            areRowsChecked: !mayMove
+            areRowsChecked: purpose == .restore
         )
         state = try folder.open(Self.generation, mayCreate: false)
         position = state.position
@@ -57,17 +57,12 @@ final class RestoredGroup {
         earliestEnd = max(position.appliedIndex, archiver?.furthestIndex ?? .zero)
     }
 
-    /// Checking rows keeps a processor busy, copying keeps the disk busy: the history is copied meanwhile.
-    private static func copyAndCheck(_ snapshot: SnapshotManifest, from source: String, to folder: String) throws {
-        let outcomes = Mutex<[Result<Void, any Error>]>([.success(()), .success(())])
-        DispatchQueue.concurrentPerform(iterations: 2) { lane in
-            let outcome = Result {
-                let isState = lane == 0
-                for file in snapshot.files where (file.name == StateFile.name) == isState {
-                    try copy(file, from: source, to: folder)
-                }
-                if isState { try SnapshotInstaller.check(StateFile(path: "\(folder)/\(StateFile.name)"), snapshot) }
-            }
+    /// The state beside the history: one processor cannot hash as fast as a good disk writes.
+    private static func copy(_ snapshot: SnapshotManifest, from source: String, to folder: String) throws {
+        let lanes = [snapshot.files.prefix(1), snapshot.files.dropFirst()]
+        let outcomes = Mutex<[Result<Void, any Error>]>(lanes.map { _ in .success(()) })
+        DispatchQueue.concurrentPerform(iterations: lanes.count) { lane in
+            let outcome = Result { for file in lanes[lane] { try copy(file, from: source, to: folder) } }
             outcomes.withLock { $0[lane] = outcome }
         }
         for outcome in outcomes.withLock({ $0 }) { try outcome.get() }

@@ -9,6 +9,15 @@ import StateStore
 
 /// Installs a backup's snapshots in a new data folder and replays its log to a consistent cut. Blocks.
 struct RollForward {
+    enum Purpose {
+        /// Trusts files with the right hash: their rows were summed up when the backup was taken (decision 102).
+        case restore
+        /// Sums up the rows again.
+        case verify
+        /// The same for a scratch copy of the survivors of a lost majority, which is moved, and may have gaps.
+        case salvage
+    }
+
     private let backup: BackupFolder
     private let progress: Restore.Progress
     /// In ascending order.
@@ -18,13 +27,11 @@ struct RollForward {
     private var time: WallTime
     private var chunkCount: Int64 = 0
 
-    /// - Parameters:
-    ///   - until: nil for all of the archived log.
-    ///   - isSalvage: whether the backup is a scratch copy of the survivors of a lost majority.
+    /// - Parameter until: nil for all of the archived log.
     init(
         _ backup: BackupFolder,
         until: WallTime?,
-        isSalvage: Bool = false,
+        for purpose: Purpose,
         into data: String,
         progress: @escaping Restore.Progress
     ) throws {
@@ -40,7 +47,7 @@ struct RollForward {
             }
             progress("copying and checking group \(snapshot.group), \(snapshot.totalBytes >> 20) MiB")
             let source = "\(backup.path)/\(snapshot.group)"
-            groups.append(try RestoredGroup(snapshot, from: source, mayMove: isSalvage, into: data))
+            groups.append(try RestoredGroup(snapshot, from: source, for: purpose, into: data))
         }
         let bounds = try survey(until: until)
         var cut = ConsistentCut()
@@ -52,7 +59,7 @@ struct RollForward {
         try visitLog("replaying") { try $0.apply($1, through: ends[$0.group] ?? .zero) }
         try checkCompleteness()
         self.gaps = gaps
-        for gap in gaps { try close(gap, isAllowed: isSalvage) }
+        for gap in gaps { try close(gap, isAllowed: purpose == .salvage) }
     }
 
     /// Reads the log as far as it is needed, and returns the entries at which each group may end.

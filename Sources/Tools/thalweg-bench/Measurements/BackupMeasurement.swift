@@ -20,7 +20,7 @@ struct BackupMeasurement {
         let ballast = model.copy(named: "ballast")
         for model in [model, ballast] { _ = try model.deploy(SequentialClient(port: server.port)) }
         Progress.line("recovery: filling \(self.megabytes) MB")
-        _ = try Ballast(megabytes: self.megabytes / 2).create(ballast, at: [Endpoint(port: server.port)])
+        _ = try Ballast(megabytes: self.megabytes).create(ballast, at: [Endpoint(port: server.port)])
         // A stop saves everything, so that this backup has no log to replay.
         server.stop()
         server = try launcher.start(data: data, arguments: options)
