@@ -13,8 +13,8 @@ struct ThalwegBench: ParsableCommand {
             """,
         subcommands: [
             RunCommand.self, WaitingCommand.self, ReadsCommand.self, SoakCommand.self, RetentionCommand.self,
+            MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self, RecoveryCommand.self,
             GroupsCommand.self,
-            MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self,
         ],
         defaultSubcommand: RunCommand.self
     )

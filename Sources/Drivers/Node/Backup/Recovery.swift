@@ -38,6 +38,9 @@ package struct Recovery: Sendable {
             throw NodeFailure("Expected the data folder of a cluster's node, but '\(survivor.dataFolder)' is none")
         }
         try Restore.check(founder, replaces: settings.clusterID)
+        guard !DataFolder.isLocked(survivor.dataFolder) else {
+            throw NodeFailure("Expected a stopped survivor, but a server uses '\(survivor.dataFolder)'; stop it first")
+        }
         let target = try RestoreTarget(path: data)
         defer { target.discard() }
         progress("opening the survivor")
@@ -79,7 +82,7 @@ package struct Recovery: Sendable {
 
         return try await offload {
             let backup = try BackupFolder(path: salvage)
-            let restored = try RollForward(backup, until: nil, isSalvage: true, into: data, progress: progress)
+            let restored = try RollForward(backup, until: nil, for: .salvage, into: data, progress: progress)
             try FileManager.default.removeItem(atPath: salvage)
             var report = restored.report
             report.set("survivors", Self.rows(groups, best: best))

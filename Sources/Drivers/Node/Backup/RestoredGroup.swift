@@ -1,4 +1,5 @@
 import BackupCore
+import Dispatch
 import Identifiers
 import InstalledModules
 import ProcessEngine
@@ -7,6 +8,7 @@ import RaftLog
 import Records
 import ReplicaCore
 import StateStore
+import Synchronization
 
 /// One group of a backup while it is rolled forward in a new data folder.
 final class RestoredGroup {
@@ -21,21 +23,28 @@ final class RestoredGroup {
     var voided: Set<LogIndex> = []
     /// Digests of the live state, by index.
     var samples: [LogIndex: StateDigest] = [:]
-    /// Counts the snapshot's own digest, too.
-    private(set) var comparedDigests = 1
+    /// Counts the snapshot's own digest, too, if its rows were summed up.
+    private(set) var comparedDigests: Int
     private let archiver: HistoryArchiver?
     private let replay = EntryReplay(catalogue: .installed)
 
-    /// Copies a snapshot, and checks its files against their hashes and its rows against their digest.
-    ///
-    /// - Parameter mayMove: whether the source is a scratch copy on the same file system.
-    init(_ snapshot: SnapshotManifest, from source: String, mayMove: Bool, into data: String) throws {
+    /// Copies a snapshot and checks its files against their hashes.
+    init(_ snapshot: SnapshotManifest, from source: String, for purpose: RollForward.Purpose, into data: String) throws
+    {
         group = snapshot.group
         let historyPath = group == .cluster ? nil : "\(data)/history"
         let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group)
-        let incoming = mayMove ? source : try folder.makeIncoming()
-        for file in snapshot.files where !mayMove { try Self.copy(file, from: source, to: incoming) }
-        try SnapshotInstaller.install(snapshot, from: incoming, as: Self.generation, current: 0, in: folder)
+        let incoming = purpose == .salvage ? source : try folder.makeIncoming()
+        if purpose != .salvage { try Self.copy(snapshot, from: source, to: incoming) }
+        comparedDigests = purpose == .restore ? 0 : 1
+        try SnapshotInstaller.install(
+            snapshot,
+            from: incoming,
+            as: Self.generation,
+            current: 0,
+            in: folder,
+            areRowsChecked: purpose == .restore
+        )
         state = try folder.open(Self.generation, mayCreate: false)
         position = state.position
         archiver = try folder.openHistory(Self.generation, step: state.historyStep).map { history in
@@ -48,6 +57,17 @@ final class RestoredGroup {
         earliestEnd = max(position.appliedIndex, archiver?.furthestIndex ?? .zero)
     }
 
+    /// The state beside the history: one processor cannot hash as fast as a good disk writes.
+    private static func copy(_ snapshot: SnapshotManifest, from source: String, to folder: String) throws {
+        let lanes = [snapshot.files.prefix(1), snapshot.files.dropFirst()]
+        let outcomes = Mutex<[Result<Void, any Error>]>(lanes.map { _ in .success(()) })
+        DispatchQueue.concurrentPerform(iterations: lanes.count) { lane in
+            let outcome = Result { for file in lanes[lane] { try copy(file, from: source, to: folder) } }
+            outcomes.withLock { $0[lane] = outcome }
+        }
+        for outcome in outcomes.withLock({ $0 }) { try outcome.get() }
+    }
+
     private static func copy(_ file: SnapshotFile, from source: String, to folder: String) throws {
         let target = try IncomingFile(path: "\(folder)/\(file.name)", size: file.byteCount)
         let damage = NodeFailure(
@@ -56,7 +76,7 @@ final class RestoredGroup {
         )
         try file.read(in: source) { piece in
             guard target.size + UInt64(piece.count) <= file.byteCount else { throw damage }
-            try target.append(Array(piece))
+            try target.append(piece: piece)
         }
         guard target.received(file.name) == file else { throw damage }
         try target.finish()
