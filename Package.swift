@@ -128,6 +128,13 @@ let package = Package(
             path: "Sources/Modules/Alarms",
             swiftSettings: settings
         ),
+        .target(name: "Hashing", dependencies: ["COpenSSL"], path: "Sources/Cores/Hashing", swiftSettings: settings),
+        .target(
+            name: "Identity",
+            dependencies: ["Hashing", "Identifiers", "Records", "StateMachine"],
+            path: "Sources/Modules/Identity",
+            swiftSettings: settings
+        ),
         .target(
             name: "Health",
             dependencies: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"],
@@ -136,7 +143,7 @@ let package = Package(
         ),
         .target(
             name: "InstalledModules",
-            dependencies: ["Alarms", "ClusterState", "Identifiers", "ProcessEngine", "StateMachine"],
+            dependencies: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "StateMachine"],
             path: "Sources/Modules/InstalledModules",
             swiftSettings: optimised
         ),
@@ -181,6 +188,15 @@ let package = Package(
         ),
 
         // Edges.
+        .target(
+            name: "Authentication",
+            dependencies: [
+                "COpenSSL", "Hashing", "JSON", logging, nioCore,
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+            ],
+            path: "Sources/Edges/Authentication",
+            swiftSettings: settings
+        ),
         .target(
             name: "BPMNParsing",
             dependencies: ["BPMNModel", "CExpat", "FEEL"],
@@ -231,15 +247,16 @@ let package = Package(
         ),
         .target(
             name: "Gateway",
-            dependencies: ["Alarms", "Comparison", "Health", "Identifiers", "Outcomes", "ProcessEngine"],
+            dependencies: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Outcomes", "ProcessEngine"],
             path: "Sources/Cores/Gateway",
             swiftSettings: settings
         ),
         .target(
             name: "HTTPAPI",
             dependencies: [
-                "Alarms", "Comparison", "Console", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON",
-                "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+                "Alarms", "Authentication", "Comparison", "Console", "Gateway", "Health", "Identifiers", "Identity",
+                "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore,
+                nioHTTP1, nioPosix, nioSSL,
             ],
             path: "Sources/Edges/HTTPAPI",
             swiftSettings: settings
@@ -278,9 +295,9 @@ let package = Package(
             name: "Node",
             dependencies: [
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
-                "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules",
-                "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite",
-                "StateStore", logging, nioPosix,
+                "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
+                "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
+                "ReplicaCore", "SQLite", "StateStore", logging, nioPosix,
             ],
             path: "Sources/Drivers/Node",
             swiftSettings: settings
@@ -300,8 +317,8 @@ let package = Package(
         .executableTarget(
             name: "thalweg",
             dependencies: [
-                "ClusterCertificates", "CommandLineClient", "Drills", "Gateway", "HTTPAPI", "Node", argumentParser,
-                logging, lifecycle, nioCore, nioPosix, unixSignals,
+                "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Gateway", "HTTPAPI", "Node",
+                argumentParser, logging, lifecycle, nioCore, nioPosix, unixSignals,
             ],
             path: "Sources/Tools/thalweg",
             swiftSettings: settings,
@@ -362,8 +379,8 @@ let package = Package(
         .testTarget(
             name: "ProcessEngineTests",
             dependencies: [
-                "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "InstalledModules",
-                "ProcessEngine", "Randomness", "Records", "SQLite", "StateStore",
+                "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "Identity",
+                "InstalledModules", "ProcessEngine", "Randomness", "Records", "SQLite", "StateStore",
             ],
             path: "Tests/Modules/ProcessEngineTests",
             exclude: ["Golden", "Models"],
@@ -406,6 +423,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
+                "Authentication", "Identity",
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL",
                 "HTTPAPI", "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
                 "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
@@ -418,6 +436,18 @@ let package = Package(
             name: "DrillsTests",
             dependencies: ["Drills", "JSON", "ProcessKit", "Randomness"],
             path: "Tests/Tools/DrillsTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "AuthenticationTests",
+            dependencies: ["Authentication", "Hashing"],
+            path: "Tests/Edges/AuthenticationTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "IdentityModuleTests",
+            dependencies: ["Identifiers", "Identity", "InstalledModules", "PlainState", "Records", "StateMachine"],
+            path: "Tests/Modules/IdentityModuleTests",
             swiftSettings: settings
         ),
         .testTarget(
@@ -523,9 +553,8 @@ let package = Package(
             name: "EndToEndTests",
             // The executable is run by the tests, as a process.
             dependencies: [
-                "BackupCore",
-                "Drills", "Identifiers", "JSON", "Node", "ProcessKit", "Randomness", "SQLite", "StateMachine",
-                "StateStore", "thalweg",
+                "BackupCore", "Drills", "HTTPAPI", "Identifiers", "JSON", "Node", "ProcessKit", "Randomness", "SQLite",
+                "StateMachine", "StateStore", "thalweg", nioHTTP1,
             ],
             path: "Tests/Whole/EndToEndTests",
             exclude: ["Models", "Python", "Scripts"],
@@ -540,7 +569,7 @@ let package = Package(
         .testTarget(
             name: "StateStoreTests",
             dependencies: [
-                "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "JSON", "PlainState",
+                "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "PlainState",
                 "ProcessEngine", "Randomness", "Records", "SQLite", "SimulatedDisk", "StateStore",
             ],
             path: "Tests/Edges/StateStoreTests",

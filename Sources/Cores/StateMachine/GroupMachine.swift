@@ -82,6 +82,9 @@ package final class GroupMachine {
         var answer: Answer?
         switch input {
         case .client(let request):
+            if let access = request.command.requester.access {
+                try request.command.content.authorize(access, in: state)
+            }
             if !quarantined.isEmpty { try refuseQuarantined(request.command) }
             transaction.subject = request.command.requester.subject
             transaction.request = request.id
@@ -149,6 +152,13 @@ package final class GroupMachine {
                 "Expected the same request as before under idempotency key \(request.id), but got another one; "
                     + "use a new key for a new request"
             )
+        }
+        if let access = request.command.requester.access {
+            do {
+                try request.command.content.authorize(access, in: state)
+            } catch let rejection as Rejection where rejection.code == .notFound {
+                // What the request was about may have gone because of it.
+            }
         }
         let transaction = transaction(on: state, now: now, keyCounter: 0)
         transaction.request = request.id

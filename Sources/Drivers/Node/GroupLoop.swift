@@ -1,6 +1,7 @@
 import Alarms
 import Gateway
 import Identifiers
+import Identity
 import Logging
 import ProcessEngine
 import RaftCore
@@ -41,6 +42,8 @@ final class GroupLoop {
     private var lastLeader: NodeID?
     /// Of the state that the alarms were last read from.
     private var alarmsRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
+    /// Of the state that the identities were last read from.
+    private var identitiesRead: (version: Int64, generation: UInt64) = (0, 0)
 
     private var replica: Replica { host.replica }
 
@@ -201,7 +204,9 @@ final class GroupLoop {
         case .becameLeader(let term):
             logger.info("leads its group", metadata: ["group": "\(runner.group)", "raft.term": "\(term)"])
         case .lostLeadership: logger.notice("no longer leads its group", metadata: ["group": "\(runner.group)"])
-        case .readReady(let id): runner.requests.tell(.readAnswered(id, isReady: true))
+        case .readReady(let id):
+            if runner.group == .cluster { publishIdentities(isWanted: true) }
+            runner.requests.tell(.readAnswered(id, isReady: true))
         case .readFailed(let id): runner.requests.tell(.readAnswered(id, isReady: false))
         case .membersChanged(let membership): connections.membersChanged(runner.group, membership)
         case .quarantinesChanged(let records): runner.view.withLock { $0.quarantines = records }
@@ -240,8 +245,27 @@ final class GroupLoop {
         if replica.isReady { runner.vitals.alarms.withLock { [term = replica.term] in $0.ledTerm = term } }
     }
 
+    /// Only what is committed. They are read again only when their version has changed.
+    ///
+    /// - Parameter isWanted: whether a reader is about to be told that it may go on.
+    private func publishIdentities(isWanted: Bool = false) {
+        let applied = replica.appliedIndex
+        if isWanted { runner.vitals.identities.withLock { $0.wanted = applied } }
+        // What cannot be read is found by the scan. Until then nothing is confirmed.
+        guard replica.damage == nil, let version = try? IdentityBook.version(in: files.state) else { return }
+        if identitiesRead != (version, files.generation) {
+            guard !replica.hasOpenBatch, let book = try? IdentityBook(reading: files.state) else { return }
+            identitiesRead = (version, files.generation)
+            runner.vitals.identities.withLock { $0.book = book }
+        }
+        runner.vitals.identities.withLock { $0.index = applied }
+    }
+
     private func publish() {
-        if runner.group == .cluster { publishAlarms() }
+        if runner.group == .cluster {
+            publishAlarms()
+            publishIdentities()
+        }
         let (leader, members) = (replica.leader, replica.latestMembership.configuration)
         let isNews = leader != known.leader || members != known.members
         if isNews {

@@ -42,9 +42,9 @@ extension DataFolder {
         try writeDurably(Array(text.utf8), to: name, in: folder)
     }
 
-    static func writeDurably(_ bytes: [UInt8], to name: String, in folder: String) throws {
+    static func writeDurably(_ bytes: [UInt8], to name: String, in folder: String, mode: mode_t = 0o640) throws {
         let temporary = "\(folder)/\(name).new"
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o640)
+        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
         guard descriptor >= 0 else {
             throw DataFolderError("Expected to write '\(temporary)', but got: \(lastError())")
         }

@@ -13,6 +13,7 @@ package final class ThalwegNode: Sendable {
     package let queries: NodeQueries
     package let status: NodeStatus
     package let health: NodeHealth
+    package let identities: NodeIdentities
     package let administration: NodeAdministration
     private let parts: NodeParts
     /// What a member of a cluster does in the background.
@@ -31,6 +32,7 @@ package final class ThalwegNode: Sendable {
         let backups = configuration.backups.map { BackupService($0, access: access) }
         backups?.start()
         if let backups { parts.sensors.watch(backups) }
+        identities = NodeIdentities(runner: base.groups.cluster, node: base.node, link: base.link)
         commands = NodeCommands(groups: base.groups)
         queries = NodeQueries(placed: PlacedQueries(base: base))
         status = NodeStatus(
@@ -115,6 +117,11 @@ package final class ThalwegNode: Sendable {
                 metadata: ["group": "\(result.group)", "raft.index": "\(result.index)", "node": "\(result.leader)"]
             )
         }
+    }
+
+    /// Keeps a secret in the data folder, where only the folder's owner can read it.
+    package func keep(secret: String, as name: String) throws {
+        try DataFolder.writeDurably(Array("\(secret)\n".utf8), to: name, in: parts.base.folder.path, mode: 0o600)
     }
 
     /// The port that clients reach it on, once it is known.

@@ -34,6 +34,16 @@ package enum ClientCommands {
             VariablesCommand.self,
             WorkCommand.self,
             CertificatesCommand.self,
+            AdminCommand.self,
+            WhoAmICommand.self,
+            UsersCommand.self,
+            TokensCommand.self,
+            RolesCommand.self,
+            GroupsCommand.self,
+            TenantsCommand.self,
+            PermissionsCommand.self,
+            MappingRulesCommand.self,
+            AuditCommand.self,
         ]
     }
 

@@ -11,6 +11,7 @@ package enum HTTPAPI {
     /// ends long polls and answers what is being worked on.
     ///
     /// - Parameters:
+    ///   - gate: nil lets everybody do everything.
     ///   - onServerRunning: called once the server listens, with the port it is bound to.
     package static func makeServer(
         configuration: HTTPAPIConfiguration,
@@ -19,6 +20,8 @@ package enum HTTPAPI {
         status: any StatusGateway,
         health: (any HealthGateway)? = nil,
         administration: any ClusterAdministration,
+        identities: (any IdentityGateway)? = nil,
+        gate: Gatekeeper? = nil,
         logger: Logger,
         onServerRunning: @escaping @Sendable (Int) async -> Void = { _ in }
     ) -> some Service {
@@ -29,6 +32,8 @@ package enum HTTPAPI {
             status: status,
             health: health,
             administration: administration,
+            identities: identities,
+            gate: gate,
             configuration: configuration,
             metrics: HTTPMetrics(routes: routes)
         )
@@ -50,8 +55,13 @@ package enum HTTPAPI {
         )
     }
 
-    /// All operations.
+    /// All operations, each with what it needs.
     static var routes: [Route] {
+        let identity = EntityRoutes.routes + AuthorizationRoutes.routes + LoginRoutes.routes + AuditRoutes.routes
+        return identity + Self.otherRoutes.map(\.declared)
+    }
+
+    private static var otherRoutes: [Route] {
         DeploymentRoutes.routes + ProcessDefinitionRoutes.routes + ProcessInstanceRoutes.routes
             + ElementInstanceRoutes.routes + JobRoutes.routes + MessageRoutes.routes + SignalRoutes.routes
             + ConditionRoutes.routes + IncidentRoutes.routes + InstanceChangeRoutes.routes + ResourceRoutes.routes

@@ -1,12 +1,13 @@
 import Alarms
 import ClusterState
 package import Identifiers
+import Identity
 package import ProcessEngine
 package import StateMachine
 
 extension Catalogue {
     /// The modules of this server. A new one gets its place here, and its runtime, if it has one, below.
-    package static let installed = Catalogue([.processEngine, .clusterState, .alarms])
+    package static let installed = Catalogue([.processEngine, .clusterState, .alarms, .identity])
 }
 
 extension GroupMachine {

@@ -25,7 +25,9 @@ struct AccessOptions: ParsableArguments {
     )
     var allowHost: [String] = []
 
-    @Flag(help: "Listen on an address that others can reach, and let everybody do everything.")
+    @OptionGroup var login: LoginOptions
+
+    @Flag(help: "Listen on an address that others can reach, even without TLS or without --auth.")
     var insecure = false
 
     func validate() throws {
@@ -39,13 +41,19 @@ struct AccessOptions: ParsableArguments {
 
     /// Refuses an address on which strangers would be served.
     func check(host: String) throws {
-        guard insecure || tlsClientCa != nil || ["127.0.0.1", "::1", "localhost"].contains(host) else {
-            throw ValidationError(
-                "Expected a loopback address, but got '\(host)': everybody who can reach it could do everything. "
-                    + "Require client certificates (--tls-cert, --tls-key and --tls-client-ca), or add --insecure."
-            )
-        }
+        guard !insecure, tlsClientCa == nil, !login.auth || tlsCert == nil, !Self.isLoopback(host) else { return }
+        let danger =
+            login.auth ? "passwords would travel in plain text" : "everybody who can reach it could do everything"
+        throw ValidationError(
+            "Expected a loopback address, but got '\(host)': \(danger). Serve HTTPS (--tls-cert and --tls-key) with "
+                + "--auth or with client certificates (--tls-client-ca), or add --insecure."
+        )
     }
+
+    /// Whether only users of this machine can reach the server. One with further names is behind a proxy.
+    func isLocal(host: String) -> Bool { Self.isLoopback(host) && allowHost.isEmpty && !insecure }
+
+    private static func isLoopback(_ host: String) -> Bool { ["127.0.0.1", "::1", "localhost"].contains(host) }
 
     func configuration(host: String, port: Int) throws -> HTTPAPIConfiguration {
         var configuration = HTTPAPIConfiguration(host: host, port: port)

@@ -28,7 +28,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: ArgumentHelp("The folder to keep all data in.", valueName: "folder"))
     var data = "./thalweg-data"
 
-    @Option(name: .long, help: "The address to listen on. Any but loopback needs --tls-client-ca or --insecure.")
+    @Option(name: .long, help: "The address to listen on. Any but loopback needs TLS and --auth, or --insecure.")
     var host = "127.0.0.1"
 
     @Option(name: .long, help: "The port to listen on; 0 takes any free one and says which.")
@@ -235,6 +235,7 @@ struct ServeCommand: AsyncParsableCommand {
         } catch {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
+        let gate = try await access.login.gate(of: node, data: data, isLocal: access.isLocal(host: host), logger)
         let server = HTTPAPI.makeServer(
             configuration: api,
             commands: node.commands,
@@ -242,6 +243,8 @@ struct ServeCommand: AsyncParsableCommand {
             status: node.status,
             health: node.health,
             administration: node.administration,
+            identities: node.identities,
+            gate: gate,
             logger: logger,
             onServerRunning: { port in
                 node.setPort(port)
@@ -255,7 +258,8 @@ struct ServeCommand: AsyncParsableCommand {
             configuration: .init(
                 // Services end in reverse order: leadership is handed over while clients are still served.
                 services: [
-                    .init(service: server), .init(service: Reload(node: node, tls: api.tls, logger: logger)),
+                    .init(service: LastAuditEntries(gate: gate)), .init(service: server),
+                    .init(service: Reload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
                 ],
                 gracefulShutdownSignals: [.sigterm, .sigint],
@@ -328,6 +332,16 @@ private struct LeadershipHandover: Service {
     func run() async throws {
         try? await gracefulShutdown()
         await node.handOver()
+    }
+}
+
+/// Writes what is left for the audit log when the last request has been answered.
+private struct LastAuditEntries: Service {
+    var gate: Gatekeeper?
+
+    func run() async throws {
+        try? await gracefulShutdown()
+        await gate?.finish()
     }
 }
 

@@ -2,6 +2,7 @@ import Alarms
 import ClusterState
 import Foundation
 import Identifiers
+import Identity
 import Randomness
 import Records
 import SQLite
@@ -24,7 +25,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "6:6a2a79a50620339dff989750036c0e5e")
+        #expect(state.digest.description == "6:025919b5e20310556eac28dfdfb19933")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
@@ -502,4 +503,10 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(AlarmRecord.blank)
     try state.insert(SilenceRecord.blank)
     try state.insert(AlarmHistoryRecord.blank)
+    try state.insert(EntityRecord.blank)
+    try state.insert(MemberRecord.blank)
+    try state.insert(AuthorizationRecord.blank)
+    try state.insert(TokenRecord.blank)
+    try state.insert(IdentityVersionRecord.blank)
+    try state.insert(AuditRecord.blank)
 }

@@ -2,6 +2,7 @@ import Alarms
 import BPMNModel
 import ClusterState
 import Identifiers
+import Identity
 import StateMachine
 
 @testable import ProcessEngine
@@ -559,6 +560,12 @@ enum CodingSamples {
         ("layoutChanged", LayoutChanged(placement)),
         ("alarmsChanged", AlarmsChanged(from: AlarmBook(), to: alarmBook)),
         ("alarmsChanged-removed", AlarmsChanged(from: alarmBook, to: AlarmBook())),
+        ("entitySaved", EntitySaved(EntityRecord(EntityID(.group, "g"), title: "t", details: "d"))),
+        ("memberAdded", MemberAdded(MemberRecord(EntityID(.client, "c"), of: EntityID(.tenant, "t")))),
+        ("authorizationSaved", AuthorizationSaved(.init(EntityID(.role, "r"), "USER", "*", ["READ"]))),
+        ("tokenIssued", TokenIssued(TokenRecord("i", of: "u", secretHash: [1, 2], at: 3))),
+        ("identityRemoved", IdentityRemoved(key)), ("auditEntryAdded", AuditEntryAdded(.blank)),
+        ("auditEntryDropped", AuditEntryDropped(key)),
         ("featureLevelRaised", FeatureLevelRaised(level: FeatureLevel(2))),
         ("definitionDeleted", DefinitionDeleted(key: key, time: 5)),
         ("instanceSuspended", InstanceSuspended(key: key, time: 4)), ("instanceResumed", InstanceResumed(key: key)),

@@ -88,7 +88,7 @@ enum Project {
         ),
         // The list of modules: the only place that knows them all.
         "InstalledModules": Rule(
-            ours: ["Alarms", "ClusterState", "Identifiers", "ProcessEngine", "StateMachine"],
+            ours: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "StateMachine"],
             isPure: true
         ),
         "ClusterState": Rule(ours: ["Records", "StateMachine"], isPure: true),
@@ -101,10 +101,18 @@ enum Project {
         // What is asked of members whose states are compared, and what follows from their answers.
         "Comparison": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
         "Gateway": Rule(
-            ours: ["Alarms", "Comparison", "Health", "Identifiers", "Outcomes", "ProcessEngine"],
+            ours: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Outcomes", "ProcessEngine"],
             isPure: true
         ),
         "Alarms": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
+        // A function of its input, by a library in C.
+        "Hashing": Rule(ours: ["COpenSSL"], isPure: true),
+        "Identity": Rule(ours: ["Hashing", "Identifiers", "Records", "StateMachine"], isPure: true),
+        // Checks passwords and tokens, and fetches the keys of an identity provider.
+        "Authentication": Rule(
+            ours: ["COpenSSL", "Hashing", "JSON"],
+            others: ["AsyncHTTPClient", "Logging", "NIOCore"]
+        ),
         // Who is down, which alarms that raises, and who is told.
         "Health": Rule(ours: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"], isPure: true),
         // Sends notifications; OpenSSL signs them.
@@ -128,8 +136,8 @@ enum Project {
         "Console": Rule(ours: ["CConsoleSite", "Checksum", "Compression"]),
         "HTTPAPI": Rule(
             ours: [
-                "Alarms", "Comparison", "Console", "Gateway", "Health", "Identifiers", "InstalledModules", "JSON",
-                "Outcomes", "ProcessEngine",
+                "Alarms", "Authentication", "Comparison", "Console", "Gateway", "Health", "Identifiers", "Identity",
+                "InstalledModules", "JSON", "Outcomes", "ProcessEngine",
             ],
             others: [
                 "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
@@ -146,9 +154,9 @@ enum Project {
         "Node": Rule(
             ours: [
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
-                "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "InstalledModules",
-                "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite",
-                "StateStore",
+                "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
+                "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
+                "ReplicaCore", "SQLite", "StateStore",
             ],
             others: ["Logging", "NIOPosix"]
         ),
@@ -160,7 +168,9 @@ enum Project {
             others: ["ArgumentParser", "Yams"]
         ),
         "thalweg": Rule(
-            ours: ["ClusterCertificates", "CommandLineClient", "Drills", "Gateway", "HTTPAPI", "Node"],
+            ours: [
+                "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Gateway", "HTTPAPI", "Node",
+            ],
             others: [
                 "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "ServiceLifecycle", "UnixSignals",
             ]
@@ -251,7 +261,8 @@ enum Project {
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
                 case "COpenSSL":
                     #expect(
-                        ["Channels", "ClusterCertificates", "ClusterTransport"].contains(file.target),
+                        ["Authentication", "Channels", "ClusterCertificates", "ClusterTransport", "Hashing"]
+                            .contains(file.target),
                         "\(file.path)"
                     )
                 default: break
@@ -274,7 +285,8 @@ enum Project {
                 else {
                     continue
                 }
-                for word in banned where code.contains(word) {
+                // A user task is not one of Swift's.
+                for word in banned where code.replacing("UserTask", with: "").contains(word) {
                     Issue.record("\(file.path):\(number + 1) uses \(word)")
                 }
             }

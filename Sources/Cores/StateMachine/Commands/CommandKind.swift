@@ -31,6 +31,11 @@ package protocol CommandKind: Hashable, Sendable, BinaryCodable {
     /// What a caller is told who does not wait any more, for a command that hands out nothing then; nil for others.
     var emptyAnswer: Answer? { get }
 
+    /// Checks that somebody who has logged in may do this. A kind that says nothing is refused to everybody.
+    ///
+    /// - Throws: a rejection: `forbidden`, or `notFound` for what is not there or belongs to another tenant.
+    func authorize(_ access: Access, in state: any GroupState) throws
+
     /// - Returns: nil when the answer comes later.
     /// - Throws: `Rejection` for what the caller got wrong; everything is undone then.
     func execute(in transaction: Transaction, as request: RequestID) throws -> Answer?
@@ -59,6 +64,10 @@ extension CommandKind {
     package var sizeRefusal: Rejection? { nil }
     package var topics: [Topic] { [] }
     package var emptyAnswer: Answer? { nil }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        throw Rejection(.forbidden, "Expected a command that clients may send, but '\(Self.name)' is for nodes only")
+    }
 
     package var quarantineSubject: String? {
         if case .command = culprit { Quarantine.subject(ofCommand: CommandHash.of(Command(self))) } else { nil }

@@ -7,6 +7,7 @@ package struct Rejection: Error, Hashable, Sendable {
         case notFound = 2
         case alreadyExists = 3
         case invalidState = 4
+        case forbidden = 5
 
         /// The name used in answers.
         package var name: String {
@@ -15,6 +16,7 @@ package struct Rejection: Error, Hashable, Sendable {
             case .notFound: "NOT_FOUND"
             case .alreadyExists: "ALREADY_EXISTS"
             case .invalidState: "INVALID_STATE"
+            case .forbidden: "FORBIDDEN"
             }
         }
     }

@@ -6,21 +6,41 @@ package struct Requester: Hashable, Sendable {
     package var subject: String?
     /// The tenant it acts for; nil leaves that to what the command names.
     package var tenantID: String?
+    /// What the subject may do; nil where nothing is checked: on a server without login, and for a node's own commands.
+    package private(set) var access: Access?
 
     package init(subject: String? = nil, tenantID: String? = nil) {
         self.subject = subject
         self.tenantID = tenantID
     }
+
+    /// Somebody who has logged in.
+    package init(_ access: Access) {
+        self.subject = access.subject
+        self.access = access
+    }
 }
 
 extension Requester: BinaryCodable {
+    /// The first byte says what follows: 0 nobody, 1 a subject, 2 a subject with its access.
     package func write(to writer: inout ByteWriter) {
-        writer.write(subject)
+        if let access {
+            writer.write(UInt8(2))
+            access.write(to: &writer)
+        } else {
+            writer.write(subject)
+        }
         writer.write(tenantID)
     }
 
     package init(from reader: inout ByteReader) throws {
-        self.init(subject: try reader.optionalString(), tenantID: try reader.optionalString())
+        switch try reader.byte() {
+        case 0: self.init()
+        case 1: self.init(subject: try reader.string())
+        case 2: self.init(try Access(from: &reader))
+        case let other: throw DecodingFailure("Expected a requester of kind 0 to 2, but got \(other)")
+        }
+        tenantID = try reader.optionalString()
     }
 }
 

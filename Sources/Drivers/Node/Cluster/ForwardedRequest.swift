@@ -36,6 +36,8 @@ enum ForwardedRequest: Hashable, Sendable {
     case nodeReported(NodeReport)
     /// The sender has no replica of the group; answered by `PlacedQueries`.
     case query(group: GroupID, GroupQuery, isStale: Bool)
+    /// Answered once the node checks requests against all changes of identities that are committed by now.
+    case confirmIdentities
 
     static let version: UInt8 = 2
 
@@ -106,6 +108,9 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(group)
             query.write(to: &writer)
             writer.write(isStale)
+        case .confirmIdentities:
+            writer.write(UInt8(70))
+            writer.write(GroupID.cluster)
         }
         return writer.bytes
     }
@@ -198,6 +203,7 @@ enum ForwardedRequest: Hashable, Sendable {
             )
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
+        case 70: self = .confirmIdentities
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
         case 50: self = .excerptWanted(group: group, try ExcerptRequest(decoding: reader.byteArray()))
         case 51: self = .labels(try NodeLabels(from: &reader))

@@ -71,6 +71,7 @@ struct PeerRequests: Sendable {
         case .query(let group, let query, let isStale):
             guard let runner = groups[group] else { return incoming.refuse() }
             Task { incoming.reply(await queries.answer(query, in: runner, isStale ? .stale : .linearizable)) }
+        case .confirmIdentities: Task { incoming.reply([await groups.cluster.confirmIdentities() ? 1 : 0]) }
         case .compareState(let group, let session, let question):
             Task { incoming.reply(ForwardedComparison.encode(await comparison.answer(question, group, session))) }
         }

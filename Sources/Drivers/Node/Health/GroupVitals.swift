@@ -1,5 +1,6 @@
 import Alarms
 import Identifiers
+import Identity
 import Synchronization
 
 /// What a group's thread and those who watch the node's health share.
@@ -12,4 +13,7 @@ final class GroupVitals: Sendable {
     let isReplicationPaused = Atomic<Bool>(false)
     /// The committed alarms, and the last term in which this node led with all of them; only of group 0.
     let alarms = Mutex<(book: AlarmBook, ledTerm: Term?)>((AlarmBook(), nil))
+    /// The committed identities, the entry that they are up to date with, and the one that the last read barrier was
+    /// passed at; only of group 0.
+    let identities = Mutex<(book: IdentityBook, index: LogIndex, wanted: LogIndex)>((.empty, .zero, .zero))
 }

@@ -22,6 +22,14 @@ package struct CommonOptions: ParsableArguments {
     )
     var authorityFile: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Deploy, start, send, work and list in this tenant. Default: THALWEG_TENANT.",
+            valueName: "id"
+        )
+    )
+    var tenant: String?
+
     @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
     var isJSON = false
 
@@ -58,7 +66,8 @@ package struct CommonOptions: ParsableArguments {
             authorityFile: self.authorityFile ?? SystemText.environment("THALWEG_CA_FILE"),
             otherAddresses: Array(addresses.dropFirst()),
             certificateFile: SystemText.environment("THALWEG_CERT_FILE"),
-            keyFile: SystemText.environment("THALWEG_KEY_FILE")
+            keyFile: SystemText.environment("THALWEG_KEY_FILE"),
+            tenant: self.tenant ?? SystemText.environment("THALWEG_TENANT")
         )
     }
 

@@ -21,14 +21,12 @@ struct DeployCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("Models (.bpmn) and linked resources.", valueName: "file"))
     var files: [String]
 
-    @Option(help: ArgumentHelp("Deploy for this tenant.", valueName: "id"))
-    var tenant: String?
-
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
         try await self.common.perform { session in
-            let form = try Self.form(of: self.files, tenantID: self.tenant) { path throws(ClientFailure) in
+            let form = try Self.form(of: self.files, tenantID: session.connection.tenant) {
+                path throws(ClientFailure) in
                 try FileContents.read(path, limit: FileContents.deploymentBytesLimit)
             }
             let answer = try await session.withProgress({ "deploying" }) {

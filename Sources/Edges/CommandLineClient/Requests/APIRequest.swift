@@ -32,6 +32,11 @@ struct APIRequest: Equatable, Sendable {
     /// How long the answer may take before its fate is called unknown.
     var timeout: Duration = .seconds(30)
 
+    /// In place of the connection's.
+    var credentials: Credentials? = nil
+    /// Whether `--tenant` does not apply.
+    var isForAllTenants = false
+
     /// What the user wanted, as the object of a sentence: "process instance 42".
     let subject: String
 }

@@ -13,6 +13,7 @@ struct SearchRequest: Equatable, Sendable {
     /// The field to sort by; newest first when descending.
     var sortField: String? = nil
     var isDescending = false
+    var root = APIRequest.standardRoot
 
     /// The request for one page of at most `limit` items behind `cursor` (nil: the first page).
     func page(limit: Int, after cursor: String? = nil) -> APIRequest {
@@ -30,6 +31,7 @@ struct SearchRequest: Equatable, Sendable {
         body["page"] = page.value
         return APIRequest(
             method: .post,
+            root: self.root,
             path: "\(self.collection)/search",
             body: .json(body.value),
             subject: self.subject

@@ -9,6 +9,8 @@ struct ConnectionSettings: Equatable, Sendable {
     /// A PEM file with the certificate to show to the server, and one with its key if that is not in the first.
     var certificateFile: String?
     var keyFile: String?
+    /// The tenant that requests are made in; nil leaves it to the server.
+    var tenant: String?
 }
 
 /// How the client says who it is. Taken from the environment only, since arguments are visible to every local user.

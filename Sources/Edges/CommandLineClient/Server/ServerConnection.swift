@@ -12,6 +12,7 @@ struct ServerConnection: Sendable {
 
     private let servers: ServerRotation
     let credentials: Credentials
+    let tenant: String?
     private let client: HTTPClient
 
     /// The node that gets the next request.
@@ -34,6 +35,7 @@ struct ServerConnection: Sendable {
             let connection = ServerConnection(
                 servers: servers,
                 credentials: settings.credentials,
+                tenant: settings.tenant,
                 client: client
             )
             return try await body(connection)
@@ -100,6 +102,12 @@ struct ServerConnection: Sendable {
                 self.encoded(request, for: address),
                 timeout: .milliseconds(Int64(request.timeout.wholeMilliseconds))
             )
+            if let nodes = response.headers.first(name: "Thalweg-Unconfirmed-Nodes") {
+                Console.note(
+                    "Warning: not confirmed by node \(TerminalText.sanitized(nodes)). A node that runs, but is cut off "
+                        + "from the others, goes on with the old rights until it is back or stopped."
+                )
+            }
             let body = try await response.body.collect(upTo: Self.answerBytesLimit)
             return ServerResponse(status: Int(response.status.code), body: Array(body.readableBytesView))
         } catch is CancellationError {
@@ -114,10 +122,14 @@ struct ServerConnection: Sendable {
     }
 
     private func encoded(_ request: APIRequest, for address: ServerAddress) -> HTTPClientRequest {
+        var request = request
+        if let tenant, !request.isForAllTenants { request = request.within(tenant: tenant) }
         var result = HTTPClientRequest(url: address.base + request.root + request.path)
         result.method = HTTPMethod(rawValue: request.method.rawValue)
         result.headers.add(name: "accept", value: "application/json, application/problem+json")
-        if let value = self.credentials.headerValue { result.headers.add(name: "authorization", value: value) }
+        if let value = (request.credentials ?? self.credentials).headerValue {
+            result.headers.add(name: "authorization", value: value)
+        }
         if let key = request.idempotencyKey { result.headers.add(name: "idempotency-key", value: key) }
         switch request.body {
         case .none: break

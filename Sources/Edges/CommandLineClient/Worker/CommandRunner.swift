@@ -73,7 +73,8 @@ struct CommandRunner: Sendable {
         options.teardownSequence = [
             .send(signal: .terminate, toProcessGroup: true, allowedDurationToNextStep: self.killDelay)
         ]
-        var changes: [Environment.Key: String?] = [:]
+        // A command that is fed with a job's variables does not get the worker's secrets.
+        var changes: [Environment.Key: String?] = ["THALWEG_TOKEN": nil, "THALWEG_PASSWORD": nil]
         for (name, value) in environment {
             guard let key = Environment.Key(rawValue: name) else { continue }
             changes[key] = value

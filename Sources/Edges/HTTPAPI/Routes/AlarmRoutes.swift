@@ -74,6 +74,7 @@ enum AlarmRoutes {
             var last: Listing?
             var quiet = 0
             while !Task.isCancelled {
+                if let caller = call.caller, await call.backend.gate?.stillAdmits(caller) != true { return }
                 let listing = Listing(health.board, withCleared: false)
                 quiet = listing == last ? quiet + 1 : 0
                 last = listing

@@ -95,7 +95,7 @@ enum BatchRoutes {
     @Sendable
     private static func resolveIncidents(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
-        _ = try await call.existingRow(.processInstance, key)
+        _ = try await call.narrowed(to: .updateInstance).existingRow(.processInstance, key)
         let field = View.processInstance.position("processInstanceKey")
         let isIt = SearchFilter.compare(field: field, .equal, values: [.integer(key.rawValue)])
         return try await Self.begin(call, .init(.resolveIncident), Self.incidents(of: isIt))
@@ -106,7 +106,7 @@ enum BatchRoutes {
     private static func delete(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
         try call.object(allowed: ["operationReference"], isRequired: false).checkOperationReference()
-        let row = try await call.existingRow(.processInstance, key)
+        let row = try await call.narrowed(to: .deleteInstance).existingRow(.processInstance, key)
         if case .integer(let parent) = row.values[View.processInstance.position("parentProcessInstanceKey")] {
             let detail = """
                 Expected a root process instance, but instance \(key) was called by instance \(parent); delete the \
@@ -121,6 +121,7 @@ enum BatchRoutes {
     ///
     /// - Returns: the key of the operation.
     static func deleteInstances(ofDefinition definition: Key, _ call: Call) async throws -> Key {
+        let call = call.narrowed(to: .deleteInstance)
         let view = View.processInstance
         let filter = SearchFilter.all([
             .compare(field: view.position("processDefinitionKey"), .equal, values: [.key(definition)]),
@@ -172,6 +173,8 @@ enum BatchRoutes {
         _ command: Command.CreateBatchOperation,
         _ selection: SearchRequest
     ) async throws -> Response {
+        try call.authorize(command.kind.authorize)
+        let call = call.narrowed(to: command.kind.itemPermission)
         var search = selection
         search.limit = Self.pageLimit
         // Before anything is made: it may be refused.

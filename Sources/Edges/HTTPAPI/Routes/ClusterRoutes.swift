@@ -1,5 +1,6 @@
 import Gateway
 import Identifiers
+import Identity
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -125,30 +126,37 @@ enum ClusterRoutes {
         return .json(writer)
     }
 
-    /// Without users everybody is the same one, who may use everything.
+    /// Without login everybody is the same one, who may use everything.
     @Sendable
     private static func user(_ call: Call) async throws -> Response {
+        let book = call.caller == nil ? IdentityBook.empty : try await call.book()
+        let user = call.caller?.proof.username.flatMap { book[EntityID(.user, $0)] }
+        let components = call.access?.resources(Permission("COMPONENT", "ACCESS"))
+        var isSession = false
+        if case .token(let token)? = call.caller?.proof { isSession = token.isSession }
         var writer = JSONWriter()
         writer.beginObject()
-        writer.member("username", "anonymous")
-        writer.nullMember("displayName")
-        writer.nullMember("email")
-        writer.stringsMember("authorizedComponents", ["*"])
+        writer.member("username", call.access.map { $0.userName ?? $0.subject } ?? "anonymous")
+        writer.optionalMember("displayName", user?.title)
+        writer.optionalMember("email", user?.email)
+        writer.stringsMember("authorizedComponents", components ?? ["*"])
         writer.key("tenants")
         writer.beginArray()
-        writer.beginObject()
-        writer.member("name", "Default")
-        writer.member("tenantId", defaultTenantID)
-        writer.nullMember("description")
-        writer.endObject()
+        for tenant in (call.access?.tenants ?? [defaultTenantID]).compactMap({ book[EntityID(.tenant, $0)] }) {
+            writer.beginObject()
+            writer.optionalMember("name", tenant.title)
+            writer.member("tenantId", tenant.entity.name)
+            writer.optionalMember("description", tenant.details)
+            writer.endObject()
+        }
         writer.endArray()
-        writer.stringsMember("groups", [])
-        writer.stringsMember("roles", [])
+        writer.stringsMember("groups", call.access?.groups ?? [])
+        writer.stringsMember("roles", (call.caller?.principal.entities ?? []).filter { $0.kind == .role }.map(\.name))
         writer.nullMember("salesPlanType")
         writer.key("c8Links")
         writer.beginObject()
         writer.endObject()
-        writer.member("canLogout", false)
+        writer.member("canLogout", isSession)
         writer.endObject()
         return .json(writer)
     }
@@ -172,12 +180,12 @@ enum ClusterRoutes {
         writer.endObject()
         writer.key("deployment")
         writer.beginObject()
-        writer.member("isMultiTenancyEnabled", false)
+        writer.member("isMultiTenancyEnabled", call.backend.gate?.settings.hasTenants ?? false)
         writer.member("maxRequestSize", call.limits.multipartBodyBytes)
         writer.endObject()
         writer.key("authentication")
         writer.beginObject()
-        writer.member("canLogout", false)
+        writer.member("canLogout", call.caller != nil)
         writer.member("isLoginDelegated", false)
         writer.endObject()
         writer.key("cloud")

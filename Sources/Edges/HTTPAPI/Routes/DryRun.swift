@@ -52,7 +52,8 @@ extension Call {
         var failures: [(item: BatchItem, reason: String)] = []
         for item in tried {
             let options = RequestOptions(timeout: self.limits.commandTimeout)
-            let outcome = await self.backend.commands.submit(.rehearse(.init(item.key, operation)), options: options)
+            let command = self.signed(.rehearse(.init(item.key, operation)))
+            let outcome = await self.backend.commands.submit(command, options: options)
             if case .rejected(let rejection) = try Self.answer(outcome) { failures.append((item, rejection.reason)) }
         }
         var writer = JSONWriter()

@@ -42,6 +42,7 @@ enum JobRoutes {
         // Without users nobody has tenants assigned but the default one.
         let isAssigned = try body.word("tenantFilter", of: ["PROVIDED", "ASSIGNED"]) == "ASSIGNED"
         if !isAssigned, !tenantIDs.isEmpty { command.tenantIDs = tenantIDs }
+        if isAssigned, let assigned = call.access?.tenants, !assigned.isEmpty { command.tenantIDs = assigned }
         let requestTimeout: Int64 = try body.integer("requestTimeout") ?? 0
 
         var options = try call.options()

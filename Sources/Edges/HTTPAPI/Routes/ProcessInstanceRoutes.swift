@@ -51,7 +51,10 @@ enum ProcessInstanceRoutes {
         var options = try call.options()
         if requestTimeout > 0 { options.timeout = min(.milliseconds(requestTimeout), call.limits.longestWait) }
         let answer = try await call.submitWaiting(.createInstance(command), options: options)
-        return try Self.response(await call.awaited(command, answer))
+        // The result is its creator's, who needs no right to read instances for it.
+        var creator = call
+        creator.caller = nil
+        return try Self.response(await creator.awaited(command, answer))
     }
 
     private static func lastElementIDs(_ body: RequestObject) throws -> [String] {

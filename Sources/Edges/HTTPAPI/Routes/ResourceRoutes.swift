@@ -47,6 +47,15 @@ enum ResourceRoutes {
         if try body.bool("deleteHistory") ?? false {
             definition = try await call.queries { try await $0.row(.processDefinition, key: key, consistency: $1) }
         }
+        if case .text(let processID)? = definition?.values[View.processDefinition.position("processDefinitionId")] {
+            // Before anything is deleted.
+            try call.authorize { access in
+                try BatchOperationKind.delete.authorize(access)
+                for permission in [Permission.deleteProcess, .deleteInstance, .readInstance] {
+                    try access.require(permission, on: processID)
+                }
+            }
+        }
         // The history of a definition that is gone already can still be deleted.
         if definition?.values[View.processDefinition.position("state")] != .text("DELETED") {
             let command = Command.deleteResource(key)

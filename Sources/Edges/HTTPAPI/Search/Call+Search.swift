@@ -10,7 +10,9 @@ extension Call {
     ) async throws -> Value {
         let consistency = try self.consistency()
         do {
-            return try await query(self.backend.queries, consistency)
+            guard let access, !access.isAdministrator else { return try await query(self.backend.queries, consistency) }
+            let visible = VisibleQueries(all: self.backend.queries, access: access, itemPermission: self.itemPermission)
+            return try await query(visible, consistency)
         } catch let error as QueryError {
             switch error.code {
             case .timeLimit: throw Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: error.reason)
@@ -31,6 +33,17 @@ extension Call {
         let form = view == .variable ? try self.variableForm() : .other
         let request = try SearchTranslator.request(self.jsonBody(), schema: schema, within: within)
         let page = try await self.queries { try await $0.search(request, consistency: $1) }
+        return try self.response(page, to: request, schema, form)
+    }
+
+    /// - Parameter more: writes further members of the answer.
+    func response(
+        _ page: SearchPage,
+        to request: SearchRequest,
+        _ schema: SearchSchema,
+        _ form: RowWriter.Form = .other,
+        more: (inout JSONWriter) -> Void = { _ in }
+    ) throws -> Response {
         var writer = JSONWriter()
         writer.beginObject()
         writer.key("items")
@@ -38,24 +51,26 @@ extension Call {
         for row in page.rows { RowWriter.write(row, schema, form, to: &writer) }
         writer.endArray()
         writer.page(page, of: request)
+        more(&writer)
         writer.endObject()
         return try .json(writer).answering(self)
     }
 
     /// Rows that one request looks through.
     private static let rowLimit = 1_000_000
-    private static let pageSize = 10_000
 
     /// Goes through all rows that pass a filter, page by page, in the order of their keys.
-    func forEachRow(of view: View, _ filter: SearchFilter, _ body: (ViewRow) throws -> Void) async throws {
-        var request = SearchRequest(view: view, filter: filter, limit: Self.pageSize)
+    func forEachRow(of view: View, _ filter: SearchFilter, pageSize: Int = 10_000, _ body: (ViewRow) throws -> Void)
+        async throws
+    {
+        var request = SearchRequest(view: view, filter: filter, limit: pageSize)
         var count = 0
         while true {
             let current = request
             let page = try await self.queries { try await $0.search(current, consistency: $1) }
             for row in page.rows { try body(row) }
             count += page.rows.count
-            guard page.rows.count == Self.pageSize, let last = page.rows.last else { return }
+            guard page.rows.count == pageSize, let last = page.rows.last else { return }
             guard count < Self.rowLimit else {
                 throw Problem.invalid(
                     "Expected fewer than \(Self.rowLimit) rows to look through (\(view.noun)), but there are more"
@@ -81,9 +96,7 @@ extension Call {
     /// Answers the row whose key stands in the path.
     func row(_ view: View, key name: String) async throws -> Response {
         let row = try await self.existingRow(view, try self.key(name))
-        var writer = JSONWriter()
-        RowWriter.write(row, SearchSchema.of(view), .other, to: &writer)
-        return try .json(writer).answering(self)
+        return try .item(row, view).answering(self)
     }
 }
 

@@ -1,4 +1,5 @@
 import Gateway
+import Identity
 import Logging
 import NIOHTTP1
 
@@ -7,9 +8,21 @@ struct APIResponder: Sendable {
     let table: RouteTable
     let backend: Backend
     let logger: Logger
+    /// By the position of the route.
+    private let audited: [AuditedRoute]
+
+    init(table: RouteTable, backend: Backend, logger: Logger) {
+        self.table = table
+        self.backend = backend
+        self.logger = logger
+        self.audited = backend.gate == nil ? [] : table.routes.map { AuditedRoute($0) }
+    }
 
     /// Marks what was read from a state that may be wrong.
     static let doubtField = (name: "Thalweg-State", value: "degraded")
+
+    /// What is read of somebody who has not logged in: a name and a password.
+    private static let openBodyBytes = 16 << 10
 
     /// Where a request goes to, and how large its body may be.
     func target(of head: HTTPRequestHead) -> Target {
@@ -19,8 +32,11 @@ struct APIResponder: Sendable {
         let query = queryStart.map { uri[uri.utf8.index(after: $0)...] } ?? ""
         let match = self.table.match(head.method, path)
         var use = BodyUse.ignored
-        if case .found(let route, _) = match { use = self.table.routes[route].body }
-        let limits = self.backend.configuration.limits
+        var limits = self.backend.configuration.limits
+        if case .found(let route, _) = match {
+            use = self.table.routes[route].body
+            if use == .json, case .open? = self.table.routes[route].need { limits.jsonBodyBytes = Self.openBodyBytes }
+        }
         return Target(
             path: path,
             query: query,
@@ -40,7 +56,11 @@ struct APIResponder: Sendable {
         case .found(let route, let parameter):
             position = route
             let call = Call(request: request, backend: self.backend, parameter: parameter, client: client)
-            response = await self.response(to: call, self.table.routes[route])
+            if let gate = self.backend.gate {
+                response = await self.response(to: call, at: route, through: gate)
+            } else {
+                response = await self.response(to: call, self.table.routes[route])
+            }
             // Looked at after the answer was read: what came up meanwhile counts.
             if self.table.routes[route].readsState, await self.backend.status.doubt() != nil {
                 response.fields.append(Self.doubtField)
@@ -66,10 +86,32 @@ struct APIResponder: Sendable {
         return response
     }
 
+    /// On a server with login: the same, with its entry in the audit log.
+    private func response(to call: Call, at position: Int, through gate: Gatekeeper) async -> Response {
+        let (note, audited) = (AuditNote(), self.audited[position])
+        var call = call
+        call.note = note
+        var response = await self.response(to: call, self.table.routes[position])
+        if response.status == 401 {
+            // A browser would answer `Basic` with a dialog of its own, in front of the console's.
+            let isBrowser = call.request.headers.contains(name: "X-Requested-With")
+            response.fields.append(("WWW-Authenticate", isBrowser ? "Bearer" : #"Basic realm="Thalweg", Bearer"#))
+        }
+        if response.status == 429 { response.fields.append(("Retry-After", "1")) }
+        guard let entry = note.entry(audited, call, status: response.status) else { return response }
+        gate.audit.add(entry, isFolded: audited.isFolded || AuditNote.hasFailed(response.status))
+        if entry.trail == .administration { await gate.audit.settle() }
+        return response
+    }
+
     private func response(to call: Call, _ route: Route) async -> Response {
+        var call = call
         do {
             try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
+            if let gate = self.backend.gate {
+                call.caller = try await gate.admit(call, to: route.need ?? .administrator)
+            }
             // Who ignores the body has no need of its rest.
             if let refusal = call.request.refusal, call.request.target.keepsBody { throw refusal }
             if let known = route.queryParameters { try call.checkQuery(known) }

@@ -1,3 +1,4 @@
+import Authentication
 import Gateway
 import JSON
 import Outcomes
@@ -10,6 +11,10 @@ final class Backend: Sendable {
     let status: any StatusGateway
     let health: (any HealthGateway)?
     let administration: any ClusterAdministration
+    let identities: (any IdentityGateway)?
+    /// Nil for a server without login.
+    let gate: Gatekeeper?
+    let secrets: SecretChecker
     let configuration: HTTPAPIConfiguration
     let metrics: HTTPMetrics
 
@@ -19,6 +24,8 @@ final class Backend: Sendable {
         status: any StatusGateway,
         health: (any HealthGateway)?,
         administration: any ClusterAdministration,
+        identities: (any IdentityGateway)?,
+        gate: Gatekeeper?,
         configuration: HTTPAPIConfiguration,
         metrics: HTTPMetrics
     ) {
@@ -27,6 +34,9 @@ final class Backend: Sendable {
         self.status = status
         self.health = health
         self.administration = administration
+        self.identities = identities
+        self.gate = gate
+        self.secrets = gate?.secrets ?? SecretChecker()
         self.configuration = configuration
         self.metrics = metrics
     }
@@ -39,6 +49,12 @@ struct Call: Sendable {
     /// The path's segment that stands for a parameter; empty if there is none.
     let parameter: Substring
     let client: ClientPresence
+    /// Nil on a server without login, and for a route that is open to everybody.
+    var caller: Caller?
+    /// Nil on a server without login.
+    var note: AuditNote?
+    /// See `narrowed(to:)`.
+    var itemPermission: Permission?
 
     private static let keyLengthLimit = 25
 
@@ -147,20 +163,24 @@ extension Call {
             let limit = Self.idempotencyKeyLimit
             throw .invalid("Expected an 'Idempotency-Key' of 1 to \(limit) bytes, but got \(key.utf8.count)")
         }
-        options.idempotencyKey = key
+        // Each caller has keys of its own, and so never meets another's receipt.
+        options.idempotencyKey = self.access.map { "\($0.subject.utf8.count):\($0.subject):\(key)" } ?? key
         return options
     }
 
     /// Sends a command and returns its answer, which is no rejection.
     func submit(_ command: Command) async throws(Problem) -> Answer {
         let options = try self.options()
-        return try Self.answer(await self.backend.commands.submit(command, options: options), command.name)
+        let outcome = await self.backend.commands.submit(self.signed(command), options: options)
+        let answer = try Self.answer(outcome, command.name)
+        self.note?.set(answer, to: command)
+        return answer
     }
 
     /// Sends another command of the same request. The client's key names the first one alone.
     func submitFurther(_ command: Command) async throws(Problem) -> Answer {
         let options = RequestOptions(timeout: self.limits.commandTimeout)
-        return try Self.answer(await self.backend.commands.submit(command, options: options), command.name)
+        return try Self.answer(await self.backend.commands.submit(self.signed(command), options: options), command.name)
     }
 
     /// Sends a command that may wait long; the wait ends when the client goes away.
@@ -168,10 +188,25 @@ extension Call {
         _ command: Command,
         options: RequestOptions
     ) async throws(Problem) -> Answer {
-        let outcome = await self.client.whilePresent {
-            await self.backend.commands.submit(command, options: options)
+        let outcome: RequestOutcome? = await self.client.whilePresent {
+            guard let caller, let gate = self.backend.gate else {
+                return await self.backend.commands.submit(command, options: options)
+            }
+            return await gate.whileAdmitted(caller) {
+                await self.backend.commands.submit(self.signed(command), options: options)
+            }
         }
-        return try Self.answer(outcome, command.name)
+        if case .unknown(_, let instance?)? = outcome { self.note?.set(entity: instance.description) }
+        guard let outcome else {
+            // Not 401 or 403, on which workers give up: their rights may only have changed, or the node may be unsure.
+            throw Self.deadlineExceeded(
+                "The wait was ended: the caller's rights have changed or cannot be confirmed",
+                nil
+            )
+        }
+        let answer = try Self.answer(outcome, command.name)
+        self.note?.set(answer, to: command)
+        return answer
     }
 
     /// Sends a command whose answer says nothing but that it is done.
@@ -242,6 +277,7 @@ extension Call {
     private static func status(of code: Rejection.Code) -> Int {
         switch code {
         case .invalidArgument: 400
+        case .forbidden: 403
         case .notFound: 404
         case .alreadyExists, .invalidState: 409
         }

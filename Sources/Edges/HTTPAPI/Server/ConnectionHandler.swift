@@ -178,11 +178,11 @@ final class ConnectionHandler: ChannelDuplexHandler {
             self.lastActivity = .now()
             self.phase = .receiving
             self.isRequestOpen = true
-            self.incoming = IncomingRequest(head, target: self.responder.target(of: head))
+            let share = self.responder.backend.gate?.share(for: self.client)
+            self.incoming = IncomingRequest(head, target: self.responder.target(of: head), share: share)
         case .body(let bytes):
             self.lastActivity = .now()
-            guard let limit = self.incoming?.target.bodyLimit else { return }
-            if self.incoming?.append(bytes) == false { self.work(refusing: .tooLarge(limit: limit), context) }
+            if let problem = self.incoming?.append(bytes) { self.work(refusing: problem, context) }
         case .end:
             self.isRequestOpen = false
             self.work(refusing: nil, context)

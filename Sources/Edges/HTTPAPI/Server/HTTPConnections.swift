@@ -35,7 +35,7 @@ struct HTTPConnections: ServerChildChannel {
                 withEncoderConfiguration: .init(),
                 withDecoderLimitConfiguration: decoderLimits
             )
-            let client = ClientPresence()
+            let client = ClientPresence(peer: self.responder.backend.gate == nil ? nil : channel.remoteAddress)
             let ended = channel.eventLoop.makePromise(of: Void.self)
             try channel.pipeline.syncOperations.addHandler(
                 ConnectionHandler(

@@ -7,8 +7,10 @@ struct IncomingRequest {
     let target: Target
     private var body: [UInt8] = []
     private var count = 0
+    private let share: StrangerBodies.Share?
 
-    init(_ head: HTTPRequestHead, target: Target) {
+    init(_ head: HTTPRequestHead, target: Target, share: StrangerBodies.Share?) {
+        self.share = share
         self.head = head
         self.target = target
     }
@@ -26,22 +28,23 @@ struct IncomingRequest {
 
     /// Takes a part of the body.
     ///
-    /// - Returns: false if the body has become too large; the part is not kept then.
-    mutating func append(_ part: ByteBuffer) -> Bool {
+    /// - Returns: why the part is not kept; nil if it is.
+    mutating func append(_ part: ByteBuffer) -> Problem? {
         let (count, isOverflow) = self.count.addingReportingOverflow(part.readableBytes)
-        guard !isOverflow, count <= self.target.bodyLimit else { return false }
+        guard !isOverflow, count <= self.target.bodyLimit else { return .tooLarge(limit: self.target.bodyLimit) }
         self.count = count
-        guard self.target.keepsBody else { return true }
+        guard self.target.keepsBody else { return nil }
+        guard self.share?.grow(to: count) ?? true else { return .noRoomForBody }
         if self.body.isEmpty {
             // Most bodies come in one piece.
             self.body = Array(part.readableBytesView)
-            return true
+            return nil
         }
         if self.body.count == self.body.capacity || self.body.capacity < count, let announcedLength {
             self.body.reserveCapacity(min(announcedLength, self.target.bodyLimit))
         }
         self.body.append(contentsOf: part.readableBytesView)
-        return true
+        return nil
     }
 
     /// - Parameter refusal: why the rest of the body is not read; nil if it is complete.

@@ -22,6 +22,8 @@ struct Route: Sendable {
     /// Whether the answer shows what is in the state.
     let readsState: Bool
     let handler: Handler
+    /// What a server with login asks of callers; see `RouteNeed`.
+    var need: RouteNeed?
 
     /// - Parameters:
     ///   - body: nil if the method says it.

@@ -22,6 +22,8 @@ package struct HTTPRequest: Sendable {
     package var body: [UInt8]
     package var contentType: String
     package var idempotencyKey: String?
+    /// Further header fields, each as a line without its end.
+    package var fields: [String] = []
 
     package init(
         method: String,
@@ -96,6 +98,7 @@ package struct HTTPRequest: Sendable {
             head += "Content-Type: \(self.contentType)\r\nContent-Length: \(self.body.count)\r\n"
         }
         if let key = self.idempotencyKey { head += "Idempotency-Key: \(key)\r\n" }
+        for field in self.fields { head += field + "\r\n" }
         return Array((head + "\r\n").utf8) + self.body
     }
 }

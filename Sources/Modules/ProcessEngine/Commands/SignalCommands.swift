@@ -34,6 +34,13 @@ extension Command.BroadcastSignal: EngineCommand, FieldCoded {
     package var document: VariableDocument? { variables }
     package var culprit: Culprit { .command(.command, name: "signal '\(signalName)'") }
 
+    /// A signal may start any process and move any instance on.
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        try access.require(.createInstance)
+        try access.require(.updateInstance)
+    }
+
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
         try execution.checkNames(variables)
         let key = try execution.broadcastSignal(signalName, variables, tenantID: tenantID, from: nil)

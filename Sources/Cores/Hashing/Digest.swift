@@ -1,0 +1,29 @@
+import COpenSSL
+
+/// SHA-256, by OpenSSL.
+package enum Digest {
+    /// The 32 bytes of the hash.
+    package static func of(_ bytes: [UInt8]) -> [UInt8] {
+        var hash = [UInt8](repeating: 0, count: 32)
+        let isDone = EVP_Digest(bytes, bytes.count, &hash, nil, EVP_sha256(), nil) == 1
+        precondition(isDone, "Expected OpenSSL to have SHA-256")
+        return hash
+    }
+
+    /// Compares in a time that does not depend on where the two differ.
+    package static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+        left.count == right.count && CRYPTO_memcmp(left, right, left.count) == 0
+    }
+
+    /// Two digits for each byte, in lower case.
+    package static func hexadecimal(_ bytes: [UInt8]) -> String {
+        let digits = Array("0123456789abcdef".utf8)
+        return String(unsafeUninitializedCapacity: 2 * bytes.count) { text in
+            for (place, byte) in bytes.enumerated() {
+                text[2 * place] = digits[Int(byte >> 4)]
+                text[2 * place + 1] = digits[Int(byte & 15)]
+            }
+            return 2 * bytes.count
+        }
+    }
+}

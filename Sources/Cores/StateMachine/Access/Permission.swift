@@ -1,0 +1,43 @@
+/// One thing that may be done to resources of one type, in the words of the API.
+package struct Permission: Hashable, Sendable, CustomStringConvertible {
+    /// Such as `PROCESS_DEFINITION`.
+    package let resourceType: String
+    /// Such as `CREATE_PROCESS_INSTANCE`.
+    package let name: String
+
+    package init(_ resourceType: String, _ name: String) {
+        self.resourceType = resourceType
+        self.name = name
+    }
+
+    package var description: String { "\(name) on \(resourceType)" }
+
+    /// Granted by the id of a process.
+    package static func process(_ name: String) -> Permission { Permission("PROCESS_DEFINITION", name) }
+    /// Granted by the property of a task that has to name the user: `assignee`, `candidateUsers` or `candidateGroups`.
+    package static func userTask(_ name: String) -> Permission { Permission("USER_TASK", name) }
+
+    package static let readDefinition = process("READ_PROCESS_DEFINITION")
+    package static let createInstance = process("CREATE_PROCESS_INSTANCE")
+    package static let readInstance = process("READ_PROCESS_INSTANCE")
+    package static let updateInstance = process("UPDATE_PROCESS_INSTANCE")
+    package static let modifyInstance = process("MODIFY_PROCESS_INSTANCE")
+    package static let cancelInstance = process("CANCEL_PROCESS_INSTANCE")
+    package static let suspendInstance = process("SUSPEND_PROCESS_INSTANCE")
+    package static let deleteInstance = process("DELETE_PROCESS_INSTANCE")
+    /// Granted by job type, and only through the roles `worker` and `worker:TYPE`.
+    package static let work = Permission("JOB_TYPE", "WORK")
+    package static let publish = Permission("MESSAGE", "CREATE")
+    package static let evaluate = Permission("EXPRESSION", "EVALUATE")
+    package static let deploy = Permission("RESOURCE", "CREATE")
+    package static let readResource = Permission("RESOURCE", "READ")
+    package static let deleteProcess = Permission("RESOURCE", "DELETE_PROCESS")
+    package static let deleteResource = Permission("RESOURCE", "DELETE_RESOURCE")
+    package static let createBatch = Permission("BATCH", "CREATE")
+    package static let readBatch = Permission("BATCH", "READ")
+    package static let updateBatch = Permission("BATCH", "UPDATE")
+    package static let readSystem = Permission("SYSTEM", "READ")
+    package static let updateSystem = Permission("SYSTEM", "UPDATE")
+    /// Granted by category.
+    package static let readAudit = Permission("AUDIT_LOG", "READ")
+}

@@ -1,0 +1,120 @@
+import ClusterTransport
+import Gateway
+import Identifiers
+package import Identity
+import RaftCore
+import ReplicaCore
+import Synchronization
+
+/// This node's copy of the identities, and the lease under which it uses them (decision 92). A lease is renewed only
+/// while requests come, so a server without login does none of this.
+package final class NodeIdentities: IdentityGateway {
+    /// For how long a copy counts after the node began to confirm it. Longer than an election takes.
+    private static let lease = Duration.seconds(2)
+    private static let renewal = Duration.milliseconds(250)
+    /// Covers the difference in speed between two nodes' clocks.
+    private static let drift = Duration.milliseconds(100)
+    /// For how long a request waits for a lease, and a node tries before it counts itself as cut off.
+    private static let patience = Duration.seconds(3)
+
+    private struct State {
+        var confirmedAt: ContinuousClock.Instant?
+        /// When the first of the attempts began that have failed since.
+        var tryingSince: ContinuousClock.Instant?
+        var isRenewing = false
+    }
+
+    private let runner: GroupRunner
+    private let node: NodeID
+    /// Nil for a node that is alone.
+    private let link: ClusterLink?
+    private let state = Mutex(State())
+
+    init(runner: GroupRunner, node: NodeID, link: ClusterLink?) {
+        self.runner = runner
+        self.node = node
+        self.link = link
+    }
+
+    package var lastKnown: IdentityBook { runner.vitals.identities.withLock { $0.book } }
+
+    /// As far as this node knows.
+    package var hasAdministrator: Bool { lastKnown.isSetUp }
+
+    package func inForce(isStrict: Bool) async -> IdentityBook? {
+        let start = ContinuousClock.now
+        var (now, pause) = (start, Duration.milliseconds(1))
+        while true {
+            let known = renewIfDue(at: now)
+            // Whoever is alone has nobody who could change them behind its back.
+            if let time = known.confirmedAt, link == nil || now - time < Self.lease { return lastKnown }
+            let isHopeless = known.tryingSince.map { now - $0 >= Self.patience } ?? false
+            if isHopeless, isCutOff { return isStrict ? nil : lastKnown }
+            guard now - start < Self.patience, (try? await Task.sleep(for: pause)) != nil else { return nil }
+            (now, pause) = (.now, min(pause * 2, .milliseconds(50)))
+        }
+    }
+
+    private var isCutOff: Bool {
+        guard let link else { return true }
+        let (leader, members) = runner.view.withLock { ($0.leader, $0.membership.configuration) }
+        return leader == nil || !link.reach.hasQuorum(members)
+    }
+
+    private func renewIfDue(at now: ContinuousClock.Instant) -> State {
+        let (known, isDue) = state.withLock { state in
+            let isFresh = state.confirmedAt.map { link == nil || now - $0 < Self.renewal } ?? false
+            guard !isFresh, !state.isRenewing else { return (state, false) }
+            state.isRenewing = true
+            state.tryingSince = state.tryingSince ?? now
+            return (state, true)
+        }
+        guard isDue else { return known }
+        Task {
+            let isConfirmed = await runner.confirmIdentities()
+            if !isConfirmed { try? await Task.sleep(for: .milliseconds(50)) }
+            state.withLock { state in
+                if isConfirmed { state = State(confirmedAt: now) } else { state.isRenewing = false }
+            }
+        }
+        return known
+    }
+
+    package func spread() async -> [UInt64] {
+        let start = ContinuousClock.now
+        // First, so that the members are those of now.
+        var silent = await runner.confirmIdentities() ? [] : [node]
+        guard let link else { return silent.map(\.rawValue) }
+        let others = runner.view.withLock { $0.membership.configuration.allMembers }.filter { $0 != node }
+        await withTaskGroup(of: NodeID?.self) { tasks in
+            for other in others { tasks.addTask { await Self.confirms(other, link) ? nil : other } }
+            for await case let other? in tasks { silent.append(other) }
+        }
+        if !silent.isEmpty { try? await Task.sleep(until: start + Self.lease + Self.drift) }
+        return silent.map(\.rawValue).sorted()
+    }
+
+    private static func confirms(_ node: NodeID, _ link: ClusterLink) async -> Bool {
+        await withCheckedContinuation { waiter in
+            link.ask(ForwardedRequest.confirmIdentities.encoded(), of: node, timeout: lease, as: RequestTicket()) {
+                waiter.resume(returning: (try? $0.get()) == [1])
+            }
+        }
+    }
+}
+
+extension GroupRunner {
+    /// Waits until the identities that requests are checked against show all that was committed before the call.
+    ///
+    /// - Returns: false if that was not confirmed within about a second.
+    func confirmIdentities() async -> Bool {
+        guard await requests.passReadBarrier(.current, timeout: .seconds(1)) else { return false }
+        let wanted = vitals.identities.withLock { $0.wanted }
+        // They are published between batches.
+        for _ in 0..<200 {
+            if vitals.identities.withLock({ $0.index >= wanted }) { return true }
+            try? await Task.sleep(for: .milliseconds(5))
+        }
+        return false
+    }
+}

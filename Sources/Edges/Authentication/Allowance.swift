@@ -1,0 +1,34 @@
+/// How often something may still be done: a token bucket.
+package struct Allowance: Sendable {
+    private let burst: Double
+    private let perSecond: Double
+    private var left: Double
+    private var last: ContinuousClock.Instant
+
+    package init(burst: Double, perSecond: Double, at now: ContinuousClock.Instant) {
+        self.burst = burst
+        self.perSecond = perSecond
+        self.left = burst
+        self.last = now
+    }
+
+    /// How much of the burst is used up.
+    package mutating func used(at now: ContinuousClock.Instant) -> Double {
+        if now > last {
+            left = min(burst, left + (now - last) / .seconds(1) * perSecond)
+            last = now
+        }
+        return burst - left
+    }
+
+    package mutating func hasRoom(at now: ContinuousClock.Instant) -> Bool { used(at: now) <= burst - 1 }
+
+    /// - Returns: false if nothing is left.
+    package mutating func take(at now: ContinuousClock.Instant) -> Bool {
+        guard hasRoom(at: now) else { return false }
+        left -= 1
+        return true
+    }
+
+    package mutating func giveBack() { left = min(burst, left + 1) }
+}

@@ -1,0 +1,127 @@
+import AsyncHTTPClient
+import Foundation
+import Hashing
+import JSON
+package import Logging
+import NIOCore
+import Synchronization
+
+/// Checks the tokens of an OpenID Connect provider (decision 94). Its keys are fetched when they are first needed, so a
+/// provider that is away does not keep a node from starting.
+package final class IdentityProvider: Sendable {
+    package struct Settings: Sendable {
+        package let issuer: String
+        package let audience: String
+        /// The URL or file of the key set; nil asks the issuer where it is.
+        package var keys: String?
+        package var usernameClaim = "sub"
+        /// A token that has this claim stands for a client.
+        package var clientIDClaim: String?
+        package var groupsClaim: String?
+
+        package init(issuer: String, audience: String) {
+            self.issuer = issuer
+            self.audience = audience
+        }
+    }
+
+    private struct State {
+        var keys: [SigningKey] = []
+        var lastFetch: (time: ContinuousClock.Instant, task: Task<Void, Never>)?
+        /// Tokens whose signatures were right, by digest.
+        var verified: [String: ProviderClaims] = [:]
+    }
+
+    private static let documentBytes = 1 << 20
+    private static let verifiedLimit = 5_000
+    /// Keys are fetched again this often, and for a token with an unknown key at most this often.
+    private static let refresh = (regular: Duration.seconds(300), soonest: Duration.seconds(10))
+
+    private let settings: Settings
+    private let logger: Logger
+    private let lane = SlowLane("signatures", limit: 1_024)
+    private let state = Mutex(State())
+
+    package init(_ settings: Settings, logger: Logger) {
+        self.settings = settings
+        self.logger = logger
+    }
+
+    /// Whether keys that come from this URL can be trusted: over TLS, or from this machine.
+    package static func isSafe(url: String) -> Bool {
+        guard let parts = URLComponents(string: url) else { return false }
+        return parts.scheme == "https" || parts.scheme == "http" && ["127.0.0.1", "localhost"].contains(parts.host)
+    }
+
+    /// The claims of a token that the provider has signed for this audience. Its times are for the caller to check.
+    package func claims(of text: String) async throws(ProviderFailure) -> ProviderClaims {
+        let digest = Digest.hexadecimal(Digest.of(Array(text.utf8)))
+        _ = fetch(ifOlderThan: Self.refresh.regular)
+        if let claims = state.withLock({ $0.verified[digest] }) { return claims }
+        guard let token = WebToken(text) else { throw .invalid("it is malformed") }
+        let claims = try ProviderClaims(token, digest: digest, settings)
+        if !state.withLock({ $0.keys.contains { token.keyID == nil || $0.id == token.keyID } }) {
+            await fetch(ifOlderThan: Self.refresh.soonest).value
+        }
+        let keys = state.withLock { $0.keys }
+        guard !keys.isEmpty, let isSigned = await lane.run({ token.isSigned(by: keys) }) else { throw .unavailable }
+        guard isSigned else { throw .invalid("it is not signed with a key of the issuer") }
+        state.withLock { state in
+            if state.verified.count >= Self.verifiedLimit { state.verified = [:] }
+            if state.keys == keys { state.verified[digest] = claims }
+        }
+        return claims
+    }
+
+    private func fetch(ifOlderThan age: Duration) -> Task<Void, Never> {
+        state.withLock { state in
+            if let last = state.lastFetch, .now - last.time < age { return last.task }
+            let task = Task { await loadKeys() }
+            state.lastFetch = (.now, task)
+            return task
+        }
+    }
+
+    /// If it fails, the keys that are known stay in use.
+    private func loadKeys() async {
+        do {
+            let keys = SigningKey.all(in: try await keyDocument())
+            guard !keys.isEmpty else { throw ProviderFailure.invalid("the key set has no usable RSA or EC key") }
+            state.withLock { state in
+                if state.keys != keys { (state.keys, state.verified) = (keys, [:]) }
+            }
+        } catch {
+            logger.error("cannot load the keys of the identity provider", metadata: ["error": "\(error)"])
+        }
+    }
+
+    private func keyDocument() async throws -> [UInt8] {
+        if let place = settings.keys {
+            guard !place.contains("://") else { return try await Self.get(place) }
+            let bytes = await lane.run(rank: -1) {
+                try? FileHandle(forReadingAtPath: place)?.read(upToCount: Self.documentBytes)
+            }
+            guard let bytes = bytes ?? nil else { throw ProviderFailure.invalid("'\(place)' cannot be read") }
+            return Array(bytes)
+        }
+        let base = settings.issuer.dropLast(settings.issuer.hasSuffix("/") ? 1 : 0)
+        let discovery = try JSONParser.parse(await Self.get("\(base)/.well-known/openid-configuration")).objectValue
+        guard discovery?["issuer"]?.stringValue == settings.issuer, let url = discovery?["jwks_uri"]?.stringValue else {
+            throw ProviderFailure.invalid("the discovery document names another issuer, or no keys")
+        }
+        return try await Self.get(url)
+    }
+
+    private static func get(_ url: String) async throws -> [UInt8] {
+        guard isSafe(url: url) else { throw ProviderFailure.invalid("'\(url.prefix(200))' is not an HTTPS address") }
+        var configuration = HTTPClient.Configuration()
+        // A redirection could lead to plain text.
+        configuration.redirectConfiguration = .disallow
+        configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.timeout.read = .seconds(5)
+        return try await HTTPClient.withHTTPClient(configuration: configuration) { client in
+            let response = try await client.execute(HTTPClientRequest(url: url), timeout: .seconds(5))
+            return Array(try await response.body.collect(upTo: documentBytes).readableBytesView)
+        }
+    }
+}

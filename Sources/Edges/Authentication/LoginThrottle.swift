@@ -1,0 +1,61 @@
+import Hashing
+
+/// Decides which passwords are known, which are worth a slow hash, and which have to wait (decision 90). No account is
+/// ever locked: all limits are by the address that tries.
+struct LoginThrottle {
+    enum Decision: Equatable {
+        case known
+        /// To be hashed; addresses with fewer recent failures first.
+        case hash(rank: Int)
+        case wait
+    }
+
+    /// One user at one address.
+    struct Pair: Hashable {
+        let source: String
+        let storedHash: [UInt8]
+    }
+
+    static let sourceBurst = 30.0
+    static let guessBurst = 10.0
+    private static let tableLimit = 10_000
+
+    /// Passwords that were right. Comparing with one takes no time, so guesses against it are counted too: otherwise
+    /// whoever shares the address could try passwords at full speed and look for the one that is not told to wait.
+    private var known: [Pair: (digest: [UInt8], guesses: Allowance)] = [:]
+    private var sources: [String: Allowance] = [:]
+    private var lastSweep: ContinuousClock.Instant?
+
+    mutating func decide(_ digest: [UInt8], of pair: Pair, at now: ContinuousClock.Instant) -> Decision {
+        if let right = known[pair]?.digest {
+            guard known[pair]?.guesses.hasRoom(at: now) == true else { return .wait }
+            if Digest.areEqual(right, digest) { return .known }
+            _ = known[pair]?.guesses.take(at: now)
+        }
+        let source = place(of: pair.source, at: now)
+        var allowance = sources[source] ?? Allowance(burst: Self.sourceBurst, perSecond: 1, at: now)
+        defer { sources[source] = allowance }
+        let rank = Int(allowance.used(at: now).rounded(.up))
+        return allowance.take(at: now) ? .hash(rank: rank) : .wait
+    }
+
+    /// A right password costs its address nothing.
+    mutating func noteRight(_ digest: [UInt8], of pair: Pair, at now: ContinuousClock.Instant) {
+        sources[pair.source]?.giveBack()
+        if known.count >= Self.tableLimit { known = [:] }
+        known[pair] = (digest, Allowance(burst: Self.guessBurst, perSecond: 1, at: now))
+    }
+
+    /// Addresses for which there is no room share one allowance.
+    private mutating func place(of source: String, at now: ContinuousClock.Instant) -> String {
+        guard sources.count >= Self.tableLimit, sources[source] == nil else { return source }
+        if lastSweep.map({ now - $0 > .seconds(1) }) ?? true {
+            lastSweep = now
+            sources = sources.filter { entry in
+                var allowance = entry.value
+                return allowance.used(at: now) > 0
+            }
+        }
+        return sources.count < Self.tableLimit ? source : ""
+    }
+}

@@ -1,0 +1,113 @@
+import ArgumentParser
+import JSON
+
+/// `audit`.
+struct AuditCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "audit",
+        abstract: "Show who did what, and check that the record is whole.",
+        subcommands: [List.self, Verify.self]
+    )
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List changes and refused requests, newest first.")
+
+        @Option(help: ArgumentHelp("Only what this user or client did.", valueName: "id"))
+        var actor: String?
+
+        @Option(help: ArgumentHelp("Only what concerns this key or id.", valueName: "key"))
+        var entity: String?
+
+        @Flag(help: "Only requests that failed or were refused.")
+        var failed = false
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var search = SearchRequest(collection: "/audit-logs", subject: "the audit log", sortField: "auditLogKey")
+            search.isDescending = true
+            search.filter = JSONFields(texts: ["actorId": actor, "entityKey": entity, "result": failed ? "FAIL" : nil])
+            let format = ListFormat(
+                emptyText: "no entries",
+                columns: [.key("TIME"), .text("WHO"), .text("WHAT"), .text("ON"), .number("STATUS")]
+            ) { item in
+                let count = item.digits("count")
+                let about = [item.text("entityKey"), item.text("relatedEntityKey")].filter { !$0.isEmpty }
+                return [
+                    TerminalText.timestamp(item.text("timestamp")),
+                    item.member("actorId")?.stringValue ?? item.text("source"),
+                    (count == "1" ? "" : "\(count) × ") + Self.brief(item.text("operation")),
+                    about.joined(separator: " "), item.digits("status"),
+                ]
+            }
+            try await self.common.perform { try await $0.list(search, options: self.list, format: format) }
+        }
+
+        /// `POST /v2/jobs/{jobKey}/completion` as `jobs/completion`.
+        private static func brief(_ operation: String) -> String {
+            let words = operation.split(whereSeparator: { $0 == " " || $0 == "/" })
+            let path = words.dropFirst().filter { !["v2", "thalweg", "v1"].contains($0) && $0.first != "{" }
+            return (words.first == "POST" ? "" : "\(words.first ?? "") ") + path.joined(separator: "/")
+        }
+    }
+
+    struct Verify: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Check that no entry was changed or removed.",
+            discussion: """
+                Each entry has the hash of the one before it. Whoever can write to the data folders could compute all \
+                of them anew, or cut off the newest. So keep the printed hashes somewhere else, and give them to a \
+                later run with --anchor. Exits with 1 if something is wrong.
+                """
+        )
+
+        @Option(
+            help: ArgumentHelp("A hash from an earlier run, which must still be there; repeatable.", valueName: "hash")
+        )
+        var anchor: [String] = []
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var request = APIRequest(
+                    .get,
+                    "audit",
+                    "verification",
+                    root: APIRequest.ownRoot,
+                    about: "the audit log"
+                )
+                request.timeout = .seconds(600)
+                let answer = try await session.withProgress({ "checking" }) {
+                    try await session.connection.send(request)
+                }
+                let trails = answer.member("items")?.arrayValue ?? []
+                try session.show(answer) { trails.flatMap(Self.lines) }
+                var faults = trails.filter { $0.member("fault") != nil }.map {
+                    "\($0.text("trail")): \($0.text("fault"))"
+                }
+                for hash in self.anchor {
+                    var search = SearchRequest(collection: "/audit-logs", subject: "the audit log")
+                    search.filter = JSONFields(texts: ["hash": hash])
+                    var page = search.page(limit: 1)
+                    page.isForAllTenants = true
+                    if try SearchPage(await session.connection.send(page)).items.isEmpty {
+                        faults.append("no entry has the hash \(hash): the log was rewritten, or the entry has aged out")
+                    }
+                }
+                guard faults.isEmpty else { throw ClientFailure.refused(faults.joined(separator: "\n")) }
+            }
+        }
+
+        private static func lines(_ trail: JSONValue) -> [String] {
+            let (name, last) = (trail.text("trail").lowercased(), trail.digits("lastSequence"))
+            guard trail.member("fault") == nil else { return ["\(name): BROKEN"] }
+            guard last != "0" else { return ["\(name): no entries"] }
+            return [
+                "\(name): entries \(trail.digits("firstSequence")) to \(last) are intact", "  \(trail.text("hash"))",
+            ]
+            .map { TerminalText.sanitized($0) }
+        }
+    }
+}

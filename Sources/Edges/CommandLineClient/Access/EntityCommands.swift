@@ -1,0 +1,295 @@
+import ArgumentParser
+import JSON
+
+/// Users, roles, groups, tenants or mapping rules: their commands differ only in these words.
+protocol EntityFamily {
+    static var noun: String { get }
+    /// In paths.
+    static var collection: String { get }
+    /// The property that has the id.
+    static var idName: String { get }
+    static var format: ListFormat { get }
+}
+
+extension EntityFamily {
+    static var format: ListFormat {
+        ListFormat(none: "no \(Self.collection)", ["ID": Self.idName, "NAME": "name", "DESCRIPTION": "description"])
+    }
+}
+
+/// `roles`.
+struct RolesCommand: AsyncParsableCommand, EntityFamily {
+    static let (noun, collection, idName) = ("role", "roles", "roleId")
+    static let configuration = CommandConfiguration(
+        commandName: "roles",
+        abstract: "List, create and delete roles, and say who has them.",
+        subcommands: Members.commands(of: Self.self)
+    )
+}
+
+/// `groups`.
+struct GroupsCommand: AsyncParsableCommand, EntityFamily {
+    static let (noun, collection, idName) = ("group", "groups", "groupId")
+    static let configuration = CommandConfiguration(
+        commandName: "groups",
+        abstract: "List, create and delete groups of users, and say who is in them.",
+        subcommands: Members.commands(of: Self.self)
+    )
+}
+
+/// `tenants`.
+struct TenantsCommand: AsyncParsableCommand, EntityFamily {
+    static let (noun, collection, idName) = ("tenant", "tenants", "tenantId")
+    static let configuration = CommandConfiguration(
+        commandName: "tenants",
+        abstract: "List, create and delete tenants, and set their members and quotas.",
+        subcommands: Members.commands(of: Self.self) + [Quota.self]
+    )
+
+    struct Quota: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Show or set how much a tenant's members may ask.")
+
+        @Argument(help: "The tenant's id.")
+        var id: String
+
+        @Option(help: ArgumentHelp("What each node takes from them together; 0 for no limit.", valueName: "number"))
+        var requestsPerSecond: Int?
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                func request(_ method: APIRequest.Method, _ body: JSONFields?) -> APIRequest {
+                    APIRequest(
+                        method,
+                        "tenants",
+                        id,
+                        "quota",
+                        root: APIRequest.ownRoot,
+                        body: body,
+                        about: "tenant \(id)"
+                    )
+                }
+                if let rate = self.requestsPerSecond {
+                    var body = JSONFields()
+                    body["requestsPerSecond"] = rate == 0 ? nil : .integer(rate)
+                    try await session.connection.send(request(.put, body))
+                }
+                let quota = try await session.connection.send(request(.get, nil))
+                let rate = quota.digits("requestsPerSecond")
+                try session.show(quota) { [rate.isEmpty ? "no limit" : "\(rate) requests a second on each node"] }
+            }
+        }
+    }
+}
+
+/// `mapping-rules`.
+struct MappingRulesCommand: AsyncParsableCommand, EntityFamily {
+    static let (noun, collection, idName) = ("mapping rule", "mapping-rules", "mappingRuleId")
+    static let format = ListFormat(
+        none: "no mapping rules",
+        ["ID": idName, "CLAIM": "claimName", "VALUE": "claimValue"]
+    )
+    static let configuration = CommandConfiguration(
+        commandName: "mapping-rules",
+        abstract: "Match tokens of an identity provider by a claim, to give them roles.",
+        subcommands: [EntityList<Self>.self, Create.self, EntityDelete<Self>.self]
+    )
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a mapping rule.",
+            discussion: """
+                Example:
+                  thalweg mapping-rules create on-call --claim groups --value sre
+                  thalweg roles add operator --mapping-rule on-call
+                """
+        )
+
+        @Argument(help: "The new id.")
+        var id: String
+
+        @Option(help: "The claim's name, or a path like realm_access.roles.")
+        var claim: String
+
+        @Option(help: "What the claim has to be, or to contain.")
+        var value: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let body = JSONFields(texts: ["mappingRuleId": id, "name": id, "claimName": claim, "claimValue": value])
+            let request = APIRequest(.post, "mapping-rules", body: body, about: "mapping rule \(id)")
+            try await self.common.perform { try await $0.change(request, saying: "created mapping rule \(id)") }
+        }
+    }
+}
+
+struct EntityList<Family: EntityFamily>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration { .init(commandName: "list", abstract: "List the \(Family.noun)s.") }
+
+    @OptionGroup var list: ListOptions
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        let search = SearchRequest(
+            collection: "/\(Family.collection)",
+            subject: "\(Family.noun)s",
+            sortField: Family.idName
+        )
+        try await self.common.perform { try await $0.list(search, options: self.list, format: Family.format) }
+    }
+}
+
+struct EntityCreate<Family: EntityFamily>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration {
+        .init(commandName: "create", abstract: "Create a \(Family.noun).")
+    }
+
+    @Argument(help: "The new id.")
+    var id: String
+
+    @Option(help: "Its name for people. Default: the id.")
+    var name: String?
+
+    @Option(name: .customLong("description"), help: ArgumentHelp("What it is for.", valueName: "text"))
+    var details: String?
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        let about = "\(Family.noun) \(self.id)"
+        let body = JSONFields(texts: [
+            Family.idName: self.id, "name": self.name ?? self.id, "description": self.details,
+        ])
+        let request = APIRequest(.post, Family.collection, body: body, about: about)
+        try await self.common.perform { try await $0.change(request, saying: "created \(about)") }
+    }
+}
+
+struct EntityDelete<Family: EntityFamily>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration {
+        .init(commandName: "delete", abstract: "Delete a \(Family.noun), and all rights that come with it.")
+    }
+
+    @Argument(help: "What to delete.")
+    var id: String
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        let about = "\(Family.noun) \(self.id)"
+        let request = APIRequest(.delete, Family.collection, self.id, about: about)
+        try await self.common.perform { try await $0.change(request, saying: "deleted \(about)") }
+    }
+}
+
+/// Names those who become members or get permissions.
+struct Members: ParsableArguments {
+    /// With the kinds that a group can have first, then those that a role can have too.
+    fileprivate static let kinds: [(noun: String, idName: String)] = [
+        ("user", "username"), ("client", "clientId"), ("mapping-rule", "mappingRuleId"),
+        ("group", "groupId"), ("role", "roleId"),
+    ]
+
+    @Option(help: ArgumentHelp("A user.", valueName: "name"))
+    var user: [String] = []
+
+    @Option(help: ArgumentHelp("A client of the identity provider.", valueName: "id"))
+    var client: [String] = []
+
+    @Option(help: ArgumentHelp("Whoever this mapping rule matches.", valueName: "id"))
+    var mappingRule: [String] = []
+
+    @Option(help: ArgumentHelp("Everybody in this group.", valueName: "id"))
+    var group: [String] = []
+
+    @Option(help: ArgumentHelp("Everybody with this role.", valueName: "id"))
+    var role: [String] = []
+
+    var all: [(noun: String, id: String)] {
+        zip(Self.kinds, [user, client, mappingRule, group, role]).flatMap { kind, ids in ids.map { (kind.noun, $0) } }
+    }
+
+    func validate() throws {
+        guard self.all.isEmpty else { return }
+        throw ValidationError("Expected at least one of --user, --client, --mapping-rule, --group and --role")
+    }
+
+    fileprivate static func commands<Family: EntityFamily>(of: Family.Type) -> [any ParsableCommand.Type] {
+        [
+            EntityList<Family>.self, EntityCreate<Family>.self, EntityDelete<Family>.self, MemberList<Family>.self,
+            MemberAdd<Family>.self, MemberRemove<Family>.self,
+        ]
+    }
+
+    fileprivate func send(_ method: APIRequest.Method, to noun: String, _ id: String, in session: Session) async throws
+    {
+        for (kind, member) in self.all {
+            let request = APIRequest(method, "\(noun)s", id, "\(kind)s", member, about: "\(noun) \(id)")
+            let text = method == .put ? "added \(kind) \(member) to" : "removed \(kind) \(member) from"
+            try await session.change(request, saying: "\(text) \(noun) \(id)")
+        }
+    }
+}
+
+private struct MemberAdd<Family: EntityFamily>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration {
+        .init(commandName: "add", abstract: "Add members to a \(Family.noun).")
+    }
+
+    @Argument(help: "What they become members of.")
+    var id: String
+
+    @OptionGroup var members: Members
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await self.common.perform { try await self.members.send(.put, to: Family.noun, self.id, in: $0) }
+    }
+}
+
+private struct MemberRemove<Family: EntityFamily>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration {
+        .init(commandName: "remove", abstract: "Remove members from a \(Family.noun).")
+    }
+
+    @Argument(help: "What they are members of.")
+    var id: String
+
+    @OptionGroup var members: Members
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await self.common.perform { try await self.members.send(.delete, to: Family.noun, self.id, in: $0) }
+    }
+}
+
+private struct MemberList<Family: EntityFamily>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration {
+        .init(commandName: "members", abstract: "List the direct members of a \(Family.noun).")
+    }
+
+    @Argument(help: "Whose members to list.")
+    var id: String
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await self.common.perform { session in
+            let about = "\(Family.noun) \(self.id)"
+            let own = APIRequest(.get, Family.collection, self.id, about: about)
+            try await session.connection.send(own)
+            for (noun, idName) in Members.kinds.prefix(while: { $0.noun != Family.noun }) {
+                let search = SearchRequest(collection: "\(own.path)/\(noun)s", subject: about, sortField: idName)
+                let page = try SearchPage(await session.connection.send(search.page(limit: SearchRequest.pageLimit)))
+                for id in page.items.map({ $0.text(idName) }) {
+                    try session.show(JSONFields(texts: [idName: id]).value) {
+                        [TerminalText.sanitized("\(noun) \(id)")]
+                    }
+                }
+                if page.totalItems > page.items.count { Console.note("showing only \(page.items.count) \(noun)s") }
+            }
+        }
+    }
+}

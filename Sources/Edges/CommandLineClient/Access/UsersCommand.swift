@@ -1,0 +1,239 @@
+import ArgumentParser
+import JSON
+
+/// `admin`: the first administrator.
+struct AdminCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "admin",
+        abstract: "Create the first administrator.",
+        subcommands: [Init.self]
+    )
+
+    struct Init: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create the first administrator; this works once.",
+            discussion: """
+                \(PasswordPrompt.explanation) A server that others can reach writes the file setup-token into its data \
+                folder, and wants to be shown its content.
+
+                Example:
+                  thalweg admin init ada --setup-token-file /var/lib/thalweg/setup-token
+                """
+        )
+
+        @Argument(help: "The administrator's user name.")
+        var username: String
+
+        @Option(help: ArgumentHelp("The setup token of the node that is asked.", valueName: "file"))
+        var setupTokenFile: String?
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var body = JSONFields(texts: ["username": self.username])
+                let token = try self.setupTokenFile.map { try FileContents.read($0, limit: 1_024) }
+                body["password"] = .string(try PasswordPrompt.read(for: self.username))
+                var request = APIRequest(.post, "setup", "user", body: body, about: "the first administrator")
+                request.credentials = token.map { .bearer(String(decoding: $0.prefix { $0 > 32 }, as: UTF8.self)) }
+                try await session.change(request, saying: "\(self.username) is an administrator")
+            }
+        }
+    }
+}
+
+/// `whoami`.
+struct WhoAmICommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "whoami",
+        abstract: "Show who the server takes you for, with your roles, groups and tenants.",
+        discussion: """
+            Example:
+              THALWEG_TOKEN=$(cat token) thalweg whoami
+            """
+    )
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await self.common.perform { session in
+            let me = try await session.connection.send(APIRequest(.get, "authentication", "me", about: "your account"))
+            let lists = ["roles", "groups", "tenants"].map { name in
+                let ids = (me.member(name)?.arrayValue ?? []).map { $0.stringValue ?? $0.text("tenantId") }
+                return "\(name): \(ids.isEmpty ? "none" : ids.joined(separator: ", "))"
+            }
+            try session.show(me) { ([me.text("username")] + lists).map { TerminalText.sanitized($0) } }
+        }
+    }
+}
+
+/// `users`.
+struct UsersCommand: AsyncParsableCommand, EntityFamily {
+    static let (noun, collection, idName) = ("user", "users", "username")
+    static let format = ListFormat(none: "no users", ["USER": "username", "NAME": "name", "EMAIL": "email"])
+    static let configuration = CommandConfiguration(
+        commandName: "users",
+        abstract: "List, create and delete users, and set their passwords.",
+        subcommands: [EntityList<Self>.self, Create.self, Password.self, EntityDelete<Self>.self]
+    )
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a user.",
+            discussion: """
+                \(PasswordPrompt.explanation) With --tenant the user becomes a member of that tenant. "thalweg roles \
+                list" shows the roles; worker:TYPE allows the jobs of one type.
+
+                Examples:
+                  thalweg users create grace --role developer
+                  thalweg users create billing --no-password --role worker:charge-card --tenant shop
+                """
+        )
+
+        @Argument(help: "The user name.")
+        var username: String
+
+        @Option(help: "The full name.")
+        var name: String?
+
+        @Option(help: ArgumentHelp("The e-mail address.", valueName: "address"))
+        var email: String?
+
+        @Option(help: ArgumentHelp("Give the user this role; repeatable.", valueName: "id"))
+        var role: [String] = []
+
+        @Option(help: ArgumentHelp("Put the user into this group; repeatable.", valueName: "id"))
+        var group: [String] = []
+
+        @Flag(help: "For a program: it logs in with a token only.")
+        var noPassword = false
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let password = self.noPassword ? nil : try PasswordPrompt.read(for: self.username)
+                let body = JSONFields(texts: [
+                    "username": self.username, "name": self.name, "email": self.email, "password": password,
+                ])
+                let request = APIRequest(.post, "users", body: body, about: "user \(self.username)")
+                try await session.change(request, saying: "created user \(self.username)")
+                // Not THALWEG_TENANT: nobody gets a tenant by accident.
+                let tenants = self.common.tenant.map { [$0] } ?? []
+                for (noun, ids) in [("role", self.role), ("group", self.group), ("tenant", tenants)] {
+                    for id in ids {
+                        try await session.connection.send(
+                            APIRequest(.put, "\(noun)s", id, "users", self.username, about: "\(noun) \(id)")
+                        )
+                    }
+                }
+            }
+        }
+    }
+
+    struct Password: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Set a user's password, and end the user's sessions.",
+            discussion: "\(PasswordPrompt.explanation) API tokens stay valid; \"thalweg tokens revoke\" ends them."
+        )
+
+        @Argument(help: "The user name.")
+        var username: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let about = "user \(self.username)"
+                // An update replaces name and address too.
+                var known = try await session.connection.send(APIRequest(.get, "authentication", "me", about: about))
+                if known.text("username") != self.username {
+                    known = try await session.connection.send(APIRequest(.get, "users", self.username, about: about))
+                }
+                var body = JSONFields(texts: ["password": try PasswordPrompt.read(for: self.username)])
+                body["name"] = known.member("name") ?? known.member("displayName")
+                body["email"] = known.member("email")
+                let request = APIRequest(.put, "users", self.username, body: body, about: about)
+                try await session.change(request, saying: "changed the password of \(self.username)")
+            }
+        }
+    }
+}
+
+/// `tokens`.
+struct TokensCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "tokens",
+        abstract: "List, create and revoke API tokens.",
+        subcommands: [List.self, Create.self, Revoke.self]
+    )
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the tokens and browser sessions you may see.")
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var search = SearchRequest(collection: "/tokens", subject: "tokens", sortField: "key", isDescending: true)
+            search.root = APIRequest.ownRoot
+            let format = ListFormat(
+                none: "no tokens",
+                ["ID": "tokenId", "USER": "username", "KIND": "kind", "NAME": "name", "EXPIRES": "expiresAt"]
+            )
+            try await self.common.perform { try await $0.list(search, options: self.list, format: format) }
+        }
+    }
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a token and print it. It cannot be shown again.",
+            discussion: """
+                A token has the rights of its user. For a token of your own, log in with your password.
+
+                Example:
+                  thalweg tokens create --user billing --name 'worker on host 3' --expires 90d
+                """
+        )
+
+        @Option(help: ArgumentHelp("Whose token it is. Default: yours.", valueName: "name"))
+        var user: String?
+
+        @Option(help: "What it is for.")
+        var name: String?
+
+        @Option(
+            help: ArgumentHelp("How long it is valid. Default: until it is revoked.", valueName: "duration"),
+            transform: DurationArgument.argument
+        )
+        var expires: DurationArgument?
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var body = JSONFields(texts: ["username": self.user, "name": self.name])
+                body["expiresInSeconds"] = self.expires.map { .int($0.milliseconds / 1_000) }
+                let request = APIRequest(.post, "tokens", root: APIRequest.ownRoot, body: body, about: "the token")
+                let answer = try await session.connection.send(request)
+                try session.show(answer) { [TerminalText.sanitized(answer.text("token"))] }
+            }
+        }
+    }
+
+    struct Revoke: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Revoke a token or end a session, on all nodes.")
+
+        @Argument(help: "Its id, as \"thalweg tokens list\" shows it.")
+        var id: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            // Of a whole token only the id is sent: a path ends up in logs.
+            let id = String(self.id.split(separator: "_").dropFirst().first ?? self.id[...])
+            let request = APIRequest(.delete, "tokens", id, root: APIRequest.ownRoot, about: "token \(id)")
+            try await self.common.perform { try await $0.change(request, saying: "revoked token \(id)") }
+        }
+    }
+}

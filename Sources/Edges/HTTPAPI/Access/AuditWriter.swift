@@ -1,0 +1,153 @@
+import Gateway
+import Identifiers
+import Identity
+import Logging
+import Outcomes
+import ProcessEngine
+import Synchronization
+
+/// Collects this node's entries for the audit log, and sends them in batches (decision 93).
+final class AuditWriter: Sendable {
+    /// What makes requests the same for folding.
+    private struct Fold: Hashable {
+        var actorID: String?
+        var source: String
+        var operation: String
+        var status: Int64
+        var tenantID: String?
+        /// The user that a failed login named.
+        var claimed: String?
+    }
+
+    private struct State {
+        var waiting: [AuditRecord] = []
+        /// For each kind of request of this minute: an entry that counts those after the first.
+        var folds: [Fold: AuditRecord] = [:]
+        var foldsEnd: GroupTime = 0
+        /// Entries for which there was no room.
+        var lost: Int64 = 0
+        /// How many entries were ever put in line, and how many are written.
+        var added = 0
+        var written = 0
+        var isRunning = false
+    }
+
+    private static let waitingLimit = 100_000
+    private static let foldMilliseconds: Int64 = 60_000
+    /// Kinds of requests that are told apart in one minute. Strangers get fewer.
+    private static let foldLimit = (anonymous: 1_000, all: 20_000)
+    private static let interval = Duration.milliseconds(100)
+
+    private let commands: any CommandGateway
+    private let logger: Logger
+    private let state = Mutex(State())
+
+    init(commands: any CommandGateway, logger: Logger) {
+        self.commands = commands
+        self.logger = logger
+    }
+
+    /// - Parameter isFolded: whether further requests of the same kind in this minute are only counted.
+    func add(_ entry: AuditRecord, isFolded: Bool) {
+        let mustStart = self.state.withLock { state in
+            if !isFolded || Self.isFirst(entry, &state) { Self.append(entry, &state) }
+            return !exchange(&state.isRunning, with: true)
+        }
+        if mustStart { Task.detached { await self.run() } }
+    }
+
+    /// Waits a little until all that is in line is written. If it is not by then, it stays in line.
+    func settle() async {
+        let wanted = self.state.withLock { $0.added }
+        for _ in 0..<200 where self.state.withLock({ $0.written < wanted }) {
+            try? await Task.sleep(for: .milliseconds(10))
+        }
+    }
+
+    /// Ends the minute early, and waits for its counts too.
+    func finish() async {
+        self.state.withLock { Self.closeFolds(&$0) }
+        await self.settle()
+        let left = self.state.withLock { $0.added - $0.written }
+        if left > 0 { self.logger.error("entries of the audit log were not written", metadata: ["count": "\(left)"]) }
+    }
+
+    private static func isFirst(_ entry: AuditRecord, _ state: inout State) -> Bool {
+        if state.folds.isEmpty { state.foldsEnd = entry.time.later(by: Self.foldMilliseconds) }
+        var rest = entry
+        var fold = Fold(
+            actorID: entry.actorID,
+            source: entry.source,
+            operation: entry.operation,
+            status: entry.status,
+            tenantID: entry.tenantID,
+            claimed: entry.actorID == nil ? entry.relatedEntityKey : nil
+        )
+        let limit = entry.actorID == nil ? Self.foldLimit.anonymous : Self.foldLimit.all
+        if state.folds.count >= limit, state.folds[fold] == nil {
+            fold = Fold(source: "*", operation: entry.operation, status: entry.status)
+            (rest.actorID, rest.actorType, rest.source, rest.tenantID) = (nil, "UNKNOWN", "*", nil)
+        }
+        (rest.entityKey, rest.relatedEntityKey) = ("", fold.claimed)
+        rest.count = state.folds[fold].map { $0.count + 1 } ?? 0
+        state.folds[fold] = rest
+        return rest.count == 0
+    }
+
+    private static func closeFolds(_ state: inout State) {
+        for entry in state.folds.values.filter({ $0.count > 0 }).sorted(by: { $0.time < $1.time }) {
+            Self.append(entry, &state)
+        }
+        state.folds = [:]
+    }
+
+    private static func append(_ entry: AuditRecord, _ state: inout State) {
+        // Changes of rights are few, and are not pushed out by the others.
+        let limit = Self.waitingLimit * (entry.trail == .administration ? 2 : 1)
+        guard state.waiting.count < limit else {
+            state.lost += entry.count
+            return
+        }
+        state.waiting.append(entry)
+        state.added += 1
+    }
+
+    /// Runs while there is something to write or to count.
+    private func run() async {
+        var hasFailed = false
+        while let batch = self.nextBatch() {
+            if !batch.isEmpty {
+                // After an unknown outcome it is sent again: an entry may be there twice, but is not missing.
+                let outcome = await self.commands.submit(Command(AppendAudit(batch)), options: RequestOptions())
+                if outcome == .done {
+                    self.state.withLock { state in
+                        state.waiting.removeFirst(batch.count)
+                        state.written += batch.count
+                    }
+                } else if !hasFailed {
+                    self.logger.warning("cannot write the audit log now", metadata: ["outcome": "\(outcome)"])
+                }
+                hasFailed = outcome != .done
+            }
+            if hasFailed || batch.count < AppendAudit.entryLimit { try? await Task.sleep(for: Self.interval) }
+        }
+    }
+
+    /// - Returns: nil when there is nothing more to do.
+    private func nextBatch() -> [AuditRecord]? {
+        self.state.withLock { state in
+            let now = Gatekeeper.now
+            // The second half is for a clock that was set back.
+            if now >= state.foldsEnd || state.foldsEnd - now > Self.foldMilliseconds { Self.closeFolds(&state) }
+            if state.lost > 0, state.waiting.isEmpty {
+                var entry = AuditRecord.blank
+                (entry.trail, entry.time, entry.count) = (.administration, now, exchange(&state.lost, with: 0))
+                (entry.operation, entry.operationType, entry.actorType) = ("ENTRIES LOST", "UNKNOWN", "UNKNOWN")
+                (entry.entityType, entry.category, entry.result) = ("RESOURCE", "ADMIN", "FAIL")
+                Self.append(entry, &state)
+            }
+            state.isRunning = !state.waiting.isEmpty || !state.folds.isEmpty
+            return state.isRunning ? Array(state.waiting.prefix(AppendAudit.entryLimit)) : nil
+        }
+    }
+}

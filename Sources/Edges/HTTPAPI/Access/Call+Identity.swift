@@ -1,0 +1,86 @@
+import Gateway
+import Identity
+import JSON
+import ProcessEngine
+
+/// What the routes for users, rights and tokens share.
+extension Call {
+    /// Names the nodes that have not confirmed a change of identities.
+    static let unconfirmedField = "Thalweg-Unconfirmed-Nodes"
+
+    private func identities() throws(Problem) -> any IdentityGateway {
+        guard let identities = self.backend.identities else { throw .unsupported("Keeping users") }
+        return identities
+    }
+
+    func book() async throws(Problem) -> IdentityBook {
+        let isStrict = self.backend.gate?.settings.isStrict ?? false
+        guard let book = await (try self.identities()).inForce(isStrict: isStrict) else { throw .identitiesUnsure }
+        return book
+    }
+
+    /// Makes a change, and answers when it is in force on every node that serves. An `Idempotency-Key` is not used: a
+    /// repeated request has another salt.
+    func change(_ change: ChangeIdentity, then respond: (Answer) -> Response = { _ in .done() }) async throws
+        -> Response
+    {
+        let identities = try self.identities()
+        var response = respond(try await self.submitFurther(Command(change)))
+        let silent = await identities.spread()
+        if !silent.isEmpty {
+            response.fields.append((Self.unconfirmedField, silent.map { String($0) }.joined(separator: ", ")))
+        }
+        return response
+    }
+
+    /// For a change of a user's password or tokens. One's own need one's password: a stolen token or cookie must not be
+    /// good for one that outlasts it.
+    func authorize(account username: String) throws {
+        if case .password(username, _)? = self.caller?.proof { return }
+        try self.authorize { try $0.require(EntityKind.user.permission("UPDATE"), on: username) }
+    }
+
+    /// Answers a search over rows that are at hand.
+    ///
+    /// - Parameter more: writes further members of the answer.
+    func search(
+        _ rows: [ViewRow],
+        _ view: View,
+        body: [UInt8]? = nil,
+        more: (inout JSONWriter) -> Void = { _ in }
+    ) throws -> Response {
+        let schema = SearchSchema.of(view)
+        let request = try SearchTranslator.request(body ?? self.jsonBody(), schema: schema)
+        guard request.filter.isCheap else {
+            throw Problem.invalid("Expected a filter of at most 200 values or characters of patterns, but got more")
+        }
+        return try self.response(request.page(of: rows), to: request, schema, more: more)
+    }
+}
+
+extension View {
+    /// A view of rows that are at hand, each of which begins with a key.
+    static func listing(_ noun: String, _ fields: [ViewField], key: ViewField = ViewField("key", .key, in: .sort))
+        -> View
+    {
+        View(noun, noun, of: EntityRecord.table, [key] + fields, allowsAlternatives: true)
+    }
+}
+
+extension Response {
+    static func item(_ row: ViewRow, _ view: View, status: Int = 200) -> Response {
+        var writer = JSONWriter()
+        RowWriter.write(row, SearchSchema.of(view), .other, to: &writer)
+        var response = Response.json(writer)
+        response.status = status
+        return response
+    }
+}
+
+extension Problem {
+    static let tooBusyToHash = Problem(
+        status: 503,
+        title: "RESOURCE_EXHAUSTED",
+        detail: "This node is busy checking other secrets; try again"
+    )
+}

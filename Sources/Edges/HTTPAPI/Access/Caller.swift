@@ -1,0 +1,104 @@
+import Authentication
+import Identifiers
+import Identity
+import ProcessEngine
+
+/// How somebody has shown who they are.
+enum Proof: Sendable {
+    /// With the hash that it was checked against.
+    case password(username: String, hash: [UInt8])
+    case token(TokenRecord)
+    case provider(ProviderClaims)
+
+    /// Of a user that the cluster keeps itself.
+    var username: String? {
+        switch self {
+        case .password(let username, _): username
+        case .token(let record): record.username
+        case .provider: nil
+        }
+    }
+
+    /// The same for proofs that give the same rights.
+    var cacheName: String {
+        if case .provider(let claims) = self { ":" + claims.digest } else { self.username ?? "" }
+    }
+
+    func holds(in book: IdentityBook, at now: GroupTime) -> Bool {
+        switch self {
+        case .password(let username, let hash): book[EntityID(.user, username)]?.passwordHash == hash
+        case .token(let record): book.token(record.tokenID)?.key == record.key && !record.hasExpired(at: now)
+        case .provider(let claims): claims.isValid(at: Double(now.rawValue) / 1_000)
+        }
+    }
+}
+
+/// Somebody's rights, as they follow from one book.
+struct Principal: Sendable {
+    let access: Access
+    /// What they are, and are members of.
+    let entities: [EntityID]
+    let isClient: Bool
+    let quotas: [(tenant: String, rate: Int64)]
+
+    /// A provider's user is never the cluster's user of the same name: whoever can choose a name there would get that
+    /// user's rights.
+    init(_ proof: Proof, _ book: IdentityBook, hasTenants: Bool) {
+        var subject = proof.username ?? ""
+        var (roots, userName) = ([EntityID(.user, subject)], proof.username)
+        if case .provider(let claims) = proof {
+            subject = (claims.isClient ? "client:" : "oidc:") + claims.name
+            userName = claims.isClient ? nil : claims.name
+            roots = claims.isClient ? [EntityID(.client, claims.name)] : []
+            roots += claims.groups.map { EntityID(.group, $0) }
+            for rule in book.entities {
+                guard let name = rule.claimName, let value = rule.claimValue, claims.has(name, value) else { continue }
+                roots.append(rule.entity)
+            }
+        }
+        let access = book.access(of: roots, subject: subject, userName: userName, hasTenants: hasTenants)
+        self.access = access
+        self.entities = book.closure(of: roots)
+        self.isClient = userName == nil
+        self.quotas = (access.isConfined ? access.tenants : []).compactMap { tenant in
+            book[EntityID(.tenant, tenant)]?.requestsPerSecond.map { (tenant, $0) }
+        }
+    }
+}
+
+/// Who sends a request to a server with login.
+final class Caller: Sendable {
+    let proof: Proof
+    let principal: Principal
+
+    init(proof: Proof, principal: Principal) {
+        self.proof = proof
+        self.principal = principal
+    }
+
+    var access: Access { self.principal.access }
+}
+
+extension Call {
+    /// Nil on a server without login, where everybody may do everything.
+    var access: Access? { self.caller?.access }
+
+    /// The command with the caller's rights, which its group checks. Every command of a client goes through here.
+    func signed(_ command: Command) -> Command {
+        guard let caller else { return command }
+        return Command(command.content, by: Requester(caller.access))
+    }
+
+    /// Runs a check of rights here, not in a group.
+    func authorize(_ check: (Access) throws -> Void) throws {
+        guard let access else { return }
+        do { try check(access) } catch let rejection as Rejection { throw Problem.forbidden(rejection.reason) }
+    }
+
+    /// The same call, but its queries show only instances on which the caller has this permission as well.
+    func narrowed(to permission: Permission) -> Call {
+        var call = self
+        call.itemPermission = permission
+        return call
+    }
+}

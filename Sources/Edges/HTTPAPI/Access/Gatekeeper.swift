@@ -1,0 +1,234 @@
+package import Authentication
+package import Gateway
+import Glibc
+import Identifiers
+import Identity
+package import Logging
+import NIOHTTP1
+import ProcessEngine
+import Synchronization
+
+/// Finds out who sends a request and whether they may, and keeps the audit log. A server without login has none.
+package final class Gatekeeper: Sendable {
+    package struct Settings: Sendable {
+        /// Whether tenants are kept apart; without, everybody is in the default tenant alone.
+        package var hasTenants = false
+        /// Whether a node that is cut off from the majority refuses requests, or goes on with what it last knew.
+        package var isStrict = false
+        /// What whoever creates the first administrator has to show; nil where only this machine can reach the server.
+        package var setupToken: String?
+        package var provider: IdentityProvider?
+
+        package init() {}
+    }
+
+    static let cookieName = "thalweg_session"
+    static let tokenPrefix = "thw_"
+    private static let principalLimit = 10_000
+
+    let settings: Settings
+    let secrets = SecretChecker()
+    let audit: AuditWriter
+    private let strangerBodies = StrangerBodies()
+    private let identities: any IdentityGateway
+    /// What has been worked out from one book.
+    private let principals = Mutex<(book: IdentityBook, byName: [String: Principal])>((.empty, [:]))
+    private let quotas = Mutex<[String: (rate: Int64, allowance: Allowance)]>([:])
+
+    package init(_ settings: Settings, identities: any IdentityGateway, commands: any CommandGateway, logger: Logger) {
+        self.settings = settings
+        self.identities = identities
+        self.audit = AuditWriter(commands: commands, logger: logger)
+    }
+
+    /// Writes what is left for the audit log. For when the server has answered its last request.
+    package func finish() async { await self.audit.finish() }
+
+    /// By the system's clock.
+    static var now: GroupTime {
+        var time = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        return GroupTime(Int64(time.tv_sec) * 1_000 + Int64(time.tv_nsec) / 1_000_000)
+    }
+
+    // MARK: Admission
+
+    /// What the body of the connection's next request counts against; nil if its client is known.
+    func share(for client: ClientPresence) -> StrangerBodies.Share? {
+        client.wasAdmitted.load(ordering: .relaxed) ? nil : StrangerBodies.Share(of: self.strangerBodies)
+    }
+
+    /// - Returns: nil for a route that is open to everybody.
+    /// - Throws: `Problem`: 401, 403, 429 or 503.
+    func admit(_ call: Call, to need: RouteNeed) async throws -> Caller? {
+        guard need != .open else { return nil }
+        let book = try await self.book()
+        let proof = try await self.proof(of: call, book)
+        guard let principal = self.principal(proof, book) else { throw Problem.unauthorized("an expired token") }
+        call.note?.set(principal)
+        call.client.wasAdmitted.store(true, ordering: .relaxed)
+        try need.check(principal.access)
+        try self.charge(principal)
+        return Caller(proof: proof, principal: principal)
+    }
+
+    func book() async throws(Problem) -> IdentityBook {
+        guard let book = await self.identities.inForce(isStrict: self.settings.isStrict) else {
+            throw .identitiesUnsure
+        }
+        return book
+    }
+
+    private func proof(of call: Call, _ book: IdentityBook) async throws -> Proof {
+        guard let field = call.request.header("Authorization") else {
+            guard let cookie = call.request.cookie(Self.cookieName) else { throw Problem.unauthorized("none") }
+            // A page of another site cannot add a header field without asking first, and is never told that it may.
+            guard call.request.method == .GET || call.request.headers.contains(name: "X-Requested-With") else {
+                throw Problem.forbidden("Expected the header field 'X-Requested-With' beside a session's cookie")
+            }
+            return try await self.proof(token: cookie, isSession: true, book)
+        }
+        let (scheme, value) = Request.credentials(in: field)
+        if scheme == "basic", let bytes = Base64.decode(value), let colon = bytes.firstIndex(of: UInt8(ascii: ":")) {
+            let username = String(decoding: bytes[..<colon], as: UTF8.self)
+            return try await self.proof(username: username, password: Array(bytes[(colon + 1)...]), call, book)
+        }
+        guard scheme == "bearer" else { throw Problem.unauthorized("neither Basic nor Bearer credentials") }
+        guard let provider = self.settings.provider, !value.hasPrefix(Self.tokenPrefix) else {
+            return try await self.proof(token: value, isSession: false, book)
+        }
+        do {
+            return .provider(try await provider.claims(of: value))
+        } catch {
+            if case .invalid(let reason) = error { throw Problem.unauthorized("a token that is refused: \(reason)") }
+            let detail = "Tokens of the identity provider cannot be checked now; the server's log says why"
+            throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
+        }
+    }
+
+    func proof(username: String, password: [UInt8], _ call: Call, _ book: IdentityBook) async throws -> Proof {
+        let user = book[EntityID(.user, username)]
+        // A name that is nobody's may be a password in the wrong field.
+        if user != nil { call.note?.set(related: username) }
+        let hash = user?.passwordHash ?? []
+        let verdict = await self.secrets.check(
+            password: password,
+            of: username,
+            against: hash,
+            from: call.client.network,
+            on: call.client.proof
+        )
+        try Self.check(verdict, "a wrong user name or password")
+        return .password(username: username, hash: hash)
+    }
+
+    /// A token is `thw_`, its id, `_` and its secret.
+    private func proof(token: String, isSession: Bool, _ book: IdentityBook) async throws -> Proof {
+        let found = isSession ? "a session that has ended" : "a token that is wrong, revoked or expired"
+        let tokenID = token.utf8.dropFirst(Self.tokenPrefix.utf8.count).prefix { $0 != UInt8(ascii: "_") }
+        guard let record = book.token(String(decoding: tokenID, as: UTF8.self)), record.isSession == isSession,
+            !record.hasExpired(at: Self.now)
+        else { throw Problem.unauthorized(found) }
+        try Self.check(await self.secrets.check(token: token, against: record.secretHash), found)
+        return .token(record)
+    }
+
+    private static func check(_ verdict: Verdict, _ found: String) throws(Problem) {
+        switch verdict {
+        case .right: return
+        case .wrong: throw .unauthorized(found)
+        case .throttled: throw .tooMany("Too many logins have failed lately; try again in a few seconds")
+        }
+    }
+
+    // MARK: Rights
+
+    /// - Returns: nil if the proof does not hold any more.
+    private func principal(_ proof: Proof, _ book: IdentityBook) -> Principal? {
+        guard proof.holds(in: book, at: Self.now) else { return nil }
+        let name = proof.cacheName
+        if let known = self.principals.withLock({ $0.book === book ? $0.byName[name] : nil }) { return known }
+        let principal = Principal(proof, book, hasTenants: self.settings.hasTenants)
+        self.principals.withLock { cache in
+            if cache.book !== book || cache.byName.count >= Self.principalLimit { cache = (book, [:]) }
+            cache.byName[name] = principal
+        }
+        return principal
+    }
+
+    /// Whether a caller that was admitted earlier has lost none of its rights since.
+    func stillAdmits(_ caller: Caller) async -> Bool {
+        // Whoever has left is told nothing anyway, but a server that shuts down cancels the wait and answers.
+        let book = Task.isCancelled ? self.identities.lastKnown : try? await self.book()
+        return book.flatMap { self.principal(caller.proof, $0) }?.access.covers(caller.access) ?? false
+    }
+
+    /// Runs something that waits long, and cancels it soon after the caller loses a right.
+    ///
+    /// - Returns: nil if that has happened.
+    func whileAdmitted<Value: Sendable>(_ caller: Caller, _ body: @escaping @Sendable () async -> Value) async -> Value?
+    {
+        let value = await withTaskGroup(of: Value?.self) { tasks -> Value? in
+            tasks.addTask { await body() }
+            tasks.addTask {
+                while (try? await Task.sleep(for: .milliseconds(500))) != nil, await self.stillAdmits(caller) {}
+                return nil
+            }
+            var result: Value?
+            for await value in tasks {
+                result = result ?? value
+                tasks.cancelAll()
+            }
+            return result
+        }
+        return await self.stillAdmits(caller) ? value : nil
+    }
+
+    /// A request counts against every tenant that its sender belongs to.
+    private func charge(_ principal: Principal) throws(Problem) {
+        for (tenant, rate) in principal.quotas {
+            let isAllowed = self.quotas.withLock { quotas in
+                let now = ContinuousClock.now
+                if quotas[tenant]?.rate != rate {
+                    quotas[tenant] = (rate, Allowance(burst: Double(rate), perSecond: Double(rate), at: now))
+                }
+                return quotas[tenant]?.allowance.take(at: now) ?? true
+            }
+            guard isAllowed else {
+                throw .tooMany("Expected at most \(rate) requests a second from tenant '\(tenant)', but got more")
+            }
+        }
+    }
+}
+
+extension Request {
+    /// The scheme of an `Authorization` field, in lower case, and what follows it.
+    static func credentials(in field: String) -> (scheme: String, value: String) {
+        let scheme = field.utf8.prefix { $0 != UInt8(ascii: " ") }
+        let value = field.utf8.dropFirst(scheme.count).drop { $0 == UInt8(ascii: " ") }
+        return (String(decoding: scheme, as: UTF8.self).lowercased(), String(decoding: value, as: UTF8.self))
+    }
+
+    func cookie(_ name: String) -> String? {
+        let pairs = self.headers["Cookie"].flatMap { $0.split(whereSeparator: { $0 == ";" || $0 == " " }) }
+        return pairs.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
+    }
+}
+
+extension Problem {
+    static func unauthorized(_ found: String) -> Problem {
+        Problem(status: 401, title: "UNAUTHORIZED", detail: "Expected valid credentials, but got \(found)")
+    }
+
+    static func forbidden(_ detail: String) -> Problem { Problem(status: 403, title: "FORBIDDEN", detail: detail) }
+
+    static func tooMany(_ detail: String) -> Problem {
+        Problem(status: 429, title: "RESOURCE_EXHAUSTED", detail: detail)
+    }
+
+    static let identitiesUnsure = Problem(
+        status: 503,
+        title: "UNAVAILABLE",
+        detail: "This node cannot confirm that it knows the current users and rights; ask another node"
+    )
+}

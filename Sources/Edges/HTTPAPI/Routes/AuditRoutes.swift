@@ -1,0 +1,37 @@
+import Identity
+import JSON
+import NIOHTTP1
+import ProcessEngine
+
+/// The audit log.
+enum AuditRoutes {
+    static let routes = [
+        Route(.POST, "/v2/audit-logs/search") { try await $0.search(.auditLog) }.needing(.login),
+        Route(.GET, "/v2/audit-logs/{auditLogKey}") { try await $0.row(.auditLog, key: "auditLogKey") }.needing(.login),
+        // A chain can only be checked by whoever sees all of it.
+        Route(.GET, "/thalweg/v1/audit/verification", verify).needing(.administrator),
+    ]
+
+    /// Follows each trail's chain in this node's copy, or in that of a node that has one.
+    @Sendable
+    private static func verify(_ call: Call) async throws -> Response {
+        var trails: [JSONValue] = []
+        for trail in AuditTrail.allCases {
+            var chain = AuditVerification()
+            let filter = SearchFilter.compare(
+                field: View.auditLog.position("trail"),
+                .equal,
+                values: [.text(trail.rawValue)]
+            )
+            try await call.forEachRow(of: .auditLog, filter, pageSize: 1_000) { chain.add($0) }
+            trails.append(
+                JSONValue(members: [
+                    "trail": .string(trail.rawValue), "firstSequence": .int(chain.first),
+                    "lastSequence": .int(chain.last), "hash": .string(chain.head),
+                    "fault": chain.fault.map { .string($0) } ?? .null,
+                ])
+            )
+        }
+        return .bytes(JSONValue(members: ["items": .array(trails)]).serialized(), contentType: "application/json")
+    }
+}

@@ -1,0 +1,113 @@
+import Identity
+import JSON
+import NIOHTTP1
+import ProcessEngine
+
+/// Who has which permissions.
+enum AuthorizationRoutes {
+    private static let path = "/v2/authorizations"
+    private static let ownerKinds: [EntityKind] = [.user, .client, .role, .group, .mappingRule]
+    private static let read = Permission("AUTHORIZATION", "READ")
+
+    static let routes = [
+        Route(.POST, path) { call in
+            try await call.change(.grant(record(call))) { answer in
+                guard case .made(let key, _) = answer else { return .done() }
+                call.note?.set(entity: key.description)
+                let view = View.listing("authorization key", [], key: ViewField("authorizationKey", .key))
+                return .item(ViewRow(values: [.key(key)]), view, status: 201)
+            }
+        }.needing(need("CREATE")),
+        Route(.PUT, "\(path)/{authorizationKey}") { call in
+            var record = try record(call)
+            record.key = try call.key("authorizationKey")
+            guard record.key.rawValue > 0 else { throw unknown(record.key) }
+            return try await call.change(.grant(record))
+        }.needing(need("UPDATE")),
+        Route(.DELETE, "\(path)/{authorizationKey}") { try await $0.change(.withdraw($0.key("authorizationKey"))) }
+            .needing(need("DELETE")),
+        Route(.GET, "\(path)/{authorizationKey}") { call in
+            try call.authorize { try $0.require(read) }
+            let key = try call.key("authorizationKey")
+            guard let found = try await call.book().authorizations.first(where: { $0.key == key }) else {
+                throw unknown(key)
+            }
+            return .item(row(found), view)
+        }.needing(need("READ")),
+        Route(.POST, "\(path)/search") { call in
+            let all = call.access?.allows(read) ?? true ? try await call.book().authorizations : []
+            return try call.search(all.map(row), view, body: searchBody(call))
+        }.needing(.login),
+        Route(.POST, "/v2/authentication/me/authorizations/search") { call in
+            let own = (call.caller?.principal.entities ?? []).flatMap(try await call.book().authorizations(of:))
+            return try call.search(own.map(row), view, body: searchBody(call)) {
+                $0.member("authorizationsEnabled", call.caller != nil)
+            }
+        }.needing(.login),
+    ]
+
+    private static let view = View.listing(
+        "authorization",
+        [
+            ViewField("ownerId", .string), ViewField("ownerType", .string), ViewField("resourceType", .string),
+            ViewField("resourceId", .string, isNullable: true),
+            ViewField("resourcePropertyName", .string, isNullable: true),
+            ViewField("permissionTypes", .json, in: .item),
+        ],
+        key: ViewField("authorizationKey", .key)
+    )
+
+    private static func need(_ verb: String) -> RouteNeed { .oneOf([Permission("AUTHORIZATION", verb)]) }
+
+    private static func unknown(_ key: Key) -> Problem {
+        .notFound("Expected an authorization with key \(key), but there is none")
+    }
+
+    private static func row(_ record: AuthorizationRecord) -> ViewRow {
+        let isProperty = record.resourceType == "USER_TASK" && record.resourceID != Access.everything
+        let permissions = JSONValue.array(record.permissionNames.map { .string($0) }).serialized()
+        let texts: [String?] = [
+            record.owner.name, record.owner.kind.word, record.resourceType, isProperty ? nil : record.resourceID,
+            isProperty ? record.resourceID : nil, String(decoding: permissions, as: UTF8.self),
+        ]
+        return ViewRow(values: [.key(record.key)] + texts.map { ViewValue(text: $0) })
+    }
+
+    /// This search alone has lists in its filter: they become `$in` of the field.
+    private static func searchBody(_ call: Call) throws -> [UInt8] {
+        let bytes = try call.jsonBody()
+        guard var body = (try? JSONParser.parse(bytes))?.objectValue, var filter = body["filter"]?.objectValue else {
+            return bytes
+        }
+        for name in ["resourceId", "resourcePropertyName"] {
+            guard let list = filter.remove(name + "s"), !list.isNull else { continue }
+            filter.set(name, JSONValue(members: ["$in": list]))
+        }
+        body.set("filter", .object(filter))
+        return JSONValue.object(body).serialized()
+    }
+
+    private static func record(_ call: Call) throws -> AuthorizationRecord {
+        let body = try call.object(allowed: [
+            "ownerId", "ownerType", "resourceType", "resourceId", "resourcePropertyName", "permissionTypes",
+        ])
+        let ownerType = try body.requiredString("ownerType").uppercased()
+        guard let kind = Self.ownerKinds.first(where: { $0.word == ownerType }) else {
+            let words = Self.ownerKinds.map(\.word).joined(separator: ", ")
+            throw Problem.invalid("Expected one of \(words) for 'ownerType', but got \(Problem.quoted(ownerType))")
+        }
+        let type = try body.requiredString("resourceType").uppercased()
+        let isProperty = body.has("resourcePropertyName")
+        guard isProperty != body.has("resourceId"), !isProperty || type == "USER_TASK" else {
+            throw Problem.invalid("Expected either 'resourceId' or, for USER_TASK, 'resourcePropertyName'")
+        }
+        let owner = EntityID(kind, try body.requiredString("ownerId"))
+        call.note?.set(related: owner.name)
+        return AuthorizationRecord(
+            owner,
+            type,
+            try body.requiredString(isProperty ? "resourcePropertyName" : "resourceId"),
+            try (body.strings("permissionTypes", limit: 32) ?? []).map { $0.uppercased() }
+        )
+    }
+}

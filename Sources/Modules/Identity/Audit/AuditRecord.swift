@@ -1,0 +1,147 @@
+import Hashing
+package import Identifiers
+package import Records
+package import StateMachine
+
+/// The audit log has three trails. Each has its own chain of hashes and its own room, so that a flood of one kind of
+/// entries pushes out none of another.
+package enum AuditTrail: String, SpelledWord, CaseIterable {
+    /// Changes of identities and of the cluster.
+    case administration = "ADMINISTRATION"
+    /// Deployments, and changes of instances, jobs and tasks.
+    case processes = "PROCESSES"
+    /// Logins, what users do to their own accounts, and all requests that failed.
+    case access = "ACCESS"
+}
+
+/// One request, or several of the same kind. It has nothing of a request's body: no secret and no variable.
+package struct AuditRecord: Hashable, Sendable {
+    package var key = Key(0)
+    package var trail = AuditTrail.access
+    /// Counts the entries of the trail from 1.
+    package var sequence: Int64 = 0
+    /// By the clock of the node that was asked.
+    package var time: GroupTime = 0
+    package var actorID: String?
+    /// `USER`, `CLIENT` or `ANONYMOUS`.
+    package var actorType = ""
+    /// The address that the request came from.
+    package var source = ""
+    /// The method and the pattern of the path.
+    package var operation = ""
+    /// In Camunda 8's words, as is the next and the category.
+    package var operationType = ""
+    package var entityType = ""
+    package var category = ""
+    /// The key or id of what was asked for or made; empty if there is none.
+    package var entityKey = ""
+    /// The member, the owner, or the user of a token.
+    package var relatedEntityKey: String?
+    package var tenantID: String?
+    /// `SUCCESS` or `FAIL`.
+    package var result = ""
+    /// Of the HTTP response.
+    package var status: Int64 = 0
+    /// How many requests it stands for.
+    package var count: Int64 = 1
+    package var previousHash = ""
+    package var chainHash = ""
+
+    /// The values of the view's fields, up to the entry's own hash.
+    var hashedValues: [ViewValue] {
+        func text(_ text: String?) -> ViewValue { text.map { .text($0) } ?? .null }
+        return [
+            .integer(key.rawValue), text(trail.rawValue), .integer(sequence), .integer(time.rawValue), text(actorID),
+            text(actorType), text(source), text(operation), text(operationType), text(entityType), text(category),
+            text(entityKey), text(relatedEntityKey), text(tenantID), text(result), .integer(status), .integer(count),
+            text(previousHash),
+        ]
+    }
+
+    /// SHA-256 in hexadecimal. Each value goes in with its type and length, so no two lists have the same bytes.
+    static func hash(of values: some Sequence<ViewValue>) -> String {
+        var writer = ByteWriter()
+        for value in values {
+            switch value {
+            case .null: writer.write(UInt8(0))
+            case .integer(let number):
+                writer.write(UInt8(1))
+                writer.write(number)
+            case .text(let text):
+                writer.write(UInt8(2))
+                writer.write(text)
+            }
+        }
+        return Digest.hexadecimal(Digest.of(writer.bytes))
+    }
+}
+
+extension AuditRecord: Record {
+    package static let byTrail = Index("audit_log_trail", ["trail"])
+    package static let table = Table(number: 145, name: "audit_log", key: ["auditLogKey"], indexes: [byTrail])
+    package static let blank = AuditRecord()
+    package var id: Key { key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("auditLogKey", &key)
+        try visitor.field("trail", &trail)
+        try visitor.field("sequence", &sequence)
+        try visitor.field("timestamp", &time)
+        try visitor.field("actorId", &actorID)
+        try visitor.field("actorType", &actorType)
+        try visitor.field("source", &source)
+        try visitor.field("operation", &operation)
+        try visitor.field("operationType", &operationType)
+        try visitor.field("entityType", &entityType)
+        try visitor.field("category", &category)
+        try visitor.field("entityKey", &entityKey)
+        try visitor.field("relatedEntityKey", &relatedEntityKey)
+        try visitor.field("tenantId", &tenantID)
+        try visitor.field("result", &result)
+        try visitor.field("status", &status)
+        try visitor.field("count", &count)
+        try visitor.field("previousHash", &previousHash)
+        try visitor.field("hash", &chainHash)
+    }
+}
+
+extension View {
+    /// Documented, but not recorded: `entityKey` says what an entry is about.
+    private static let absentAuditItems = """
+        batchOperationKey batchOperationType agentElementId processDefinitionId processDefinitionKey processInstanceKey
+        rootProcessInstanceKey elementInstanceKey jobKey userTaskKey decisionRequirementsId decisionRequirementsKey
+        decisionDefinitionId decisionDefinitionKey decisionEvaluationKey deploymentKey formKey resourceKey
+        relatedEntityType entityDescription inboundChannelToolName
+        """.split(whereSeparator: \.isWhitespace).map(String.init)
+
+    /// Only the first group of instances has it, which is where searches for what is in every group go.
+    package static let auditLog = View(
+        "auditLog",
+        "audit log entry",
+        of: AuditRecord.table,
+        [
+            ViewField("auditLogKey", .key),
+            ViewField("trail", .string),
+            ViewField("sequence", .integer),
+            ViewField("timestamp", .date),
+            ViewField("actorId", .string, isNullable: true),
+            ViewField("actorType", .string),
+            ViewField("source", .string),
+            ViewField("operation", .string),
+            ViewField("operationType", .string),
+            ViewField("entityType", .string),
+            ViewField("category", .string),
+            ViewField("entityKey", .string),
+            ViewField("relatedEntityKey", .string, isNullable: true),
+            ViewField("tenantId", .string, isNullable: true),
+            ViewField("result", .string),
+            ViewField("status", .integer),
+            ViewField("count", .integer),
+            ViewField("previousHash", .string, in: .item),
+            ViewField("hash", .string, in: [.filter, .item]),
+        ],
+        filters: absentAuditItems.map { ($0, .unsupported) },
+        items: absentAuditItems.map { ($0, .null) } + [("inboundChannelType", .text("REST"))],
+        isInEveryGroup: true
+    )
+}

@@ -1,0 +1,120 @@
+package import Identifiers
+package import Records
+package import StateMachine
+
+/// One change of who may log in, or of what they may do. Secrets are hashed before they get here.
+package enum ChangeIdentity: Hashable, Sendable {
+    /// Creates the first administrator.
+    case setUp(EntityRecord)
+    case create(EntityRecord)
+    /// An empty hash keeps the password.
+    case update(EntityRecord)
+    case delete(EntityID)
+    case setQuota(tenantID: String, requestsPerSecond: Int64?)
+    case assign(MemberRecord)
+    case unassign(MemberRecord)
+    /// A new one if its key is 0.
+    case grant(AuthorizationRecord)
+    case withdraw(Key)
+    /// With the hash that the user's password was checked against, if it was: it must not have changed since.
+    case issue(TokenRecord, passwordHash: [UInt8])
+    case revoke(tokenID: String)
+}
+
+extension ChangeIdentity: CommandKind {
+    package static let number: UInt8 = 170
+    package static let name = "CHANGE_IDENTITY"
+
+    package var group: GroupID { .cluster }
+    package var culprit: Culprit { .command(.command, name: "a change of identities") }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        try IdentityEditor(book: IdentityBook(reading: transaction.state), transaction: transaction).apply(self)
+    }
+
+    /// Beside the permission, nobody may give away or get hold of more than they have: who could reset an
+    /// administrator's password, or hand out the role, would be an administrator.
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        guard !access.isAdministrator else { return }
+        let book = try IdentityBook(reading: state)
+        func require(_ verb: String, _ id: EntityID) throws {
+            try access.require(id.kind.permission(verb), on: id.name)
+            try access.requireCover(id, book)
+        }
+        func isOwn(_ username: String) -> Bool { username == access.subject }
+        switch self {
+        case .setUp: throw access.refusal("the role 'admin'")
+        case .create(let row): try access.require(row.entity.kind.permission("CREATE"), on: row.entity.name)
+        case .update(let row):
+            if row.entity.kind != .user || !isOwn(row.entity.name) { try require("UPDATE", row.entity) }
+        case .delete(let id): try require("DELETE", id)
+        // A tenant must not lift its own limit.
+        case .setQuota: try access.require(EntityKind.tenant.permission("UPDATE"))
+        case .assign(let row), .unassign(let row):
+            try require("UPDATE", row.container)
+            try access.requireCover(row.member, book)
+        case .grant(let row):
+            try access.require(Permission("AUTHORIZATION", row.key == Key(0) ? "CREATE" : "UPDATE"))
+            for row in [row] + book.authorizations.filter({ $0.key == row.key }) { try access.requireCover(row, book) }
+        case .withdraw(let key):
+            try access.require(Permission("AUTHORIZATION", "DELETE"))
+            for row in book.authorizations where row.key == key { try access.requireCover(row, book) }
+        case .issue(let token, _):
+            if !isOwn(token.username) { try require("UPDATE", EntityID(.user, token.username)) }
+        case .revoke(let tokenID):
+            guard let owner = book.token(tokenID)?.username, !isOwn(owner) else { return }
+            try require("UPDATE", EntityID(.user, owner))
+        }
+    }
+}
+
+extension Access {
+    fileprivate func requireCover(_ id: EntityID, _ book: IdentityBook) throws {
+        guard !covers(book.access(of: [id], subject: id.name, hasTenants: true)) else { return }
+        throw refusal("every permission and tenant that \(id) has")
+    }
+
+    fileprivate func requireCover(_ row: AuthorizationRecord, _ book: IdentityBook) throws {
+        for permission in row.permissions { try require(permission, on: row.resourceID) }
+        try requireCover(row.owner, book)
+    }
+}
+
+extension ChangeIdentity: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        let (kind, parts): (UInt8, [any BinaryCodable]) =
+            switch self {
+            case .setUp(let row): (0, [row])
+            case .create(let row): (1, [row])
+            case .update(let row): (2, [row])
+            case .delete(let id): (3, [id])
+            case .setQuota(let tenantID, let rate): (4, [tenantID, rate])
+            case .assign(let row): (5, [row])
+            case .unassign(let row): (6, [row])
+            case .grant(let row): (7, [row])
+            case .withdraw(let key): (8, [key])
+            case .issue(let row, _): (9, [row])
+            case .revoke(let tokenID): (10, [tokenID])
+            }
+        writer.write(kind)
+        for part in parts { part.write(to: &writer) }
+        if case .issue(_, let hash) = self { writer.write(hash) }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        switch try reader.byte() {
+        case 0: self = .setUp(try EntityRecord(from: &reader))
+        case 1: self = .create(try EntityRecord(from: &reader))
+        case 2: self = .update(try EntityRecord(from: &reader))
+        case 3: self = .delete(try EntityID(from: &reader))
+        case 4: self = .setQuota(tenantID: try reader.string(), requestsPerSecond: try Int64?(from: &reader))
+        case 5: self = .assign(try MemberRecord(from: &reader))
+        case 6: self = .unassign(try MemberRecord(from: &reader))
+        case 7: self = .grant(try AuthorizationRecord(from: &reader))
+        case 8: self = .withdraw(try reader.key())
+        case 9: self = .issue(try TokenRecord(from: &reader), passwordHash: try reader.byteArray())
+        case 10: self = .revoke(tokenID: try reader.string())
+        case let kind: throw DecodingFailure("Expected a change of identities of kind 0 to 10, but got \(kind)")
+        }
+    }
+}

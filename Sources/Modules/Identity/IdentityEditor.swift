@@ -1,0 +1,249 @@
+import Identifiers
+import Records
+import StateMachine
+
+/// Checks a change against the identities as they are, and emits its events.
+struct IdentityEditor {
+    private static let textBytes = 1_024
+    private static let idBytes = 256
+    private static let tenantIDBytes = 31
+    /// Of one user.
+    private static let tokenLimit = 100
+    private static let sessionLimit = 20
+
+    let book: IdentityBook
+    let transaction: Transaction
+
+    func apply(_ change: ChangeIdentity) throws -> Answer {
+        switch change {
+        case .setUp(let row):
+            guard !book.isSetUp, row.entity.kind == .user else {
+                throw Rejection(.forbidden, "Expected a cluster without an administrator, but this one has one")
+            }
+            try create(row)
+            try add(MemberRecord(row.entity, of: ReadyRoles.admin))
+        case .create(let row): try create(row)
+        case .update(let row): try update(row)
+        case .delete(let id): try delete(id)
+        case .setQuota(let tenantID, let rate):
+            var tenant = try changeable(EntityID(.tenant, tenantID))
+            tenant.requestsPerSecond = rate
+            try transaction.emit(EntitySaved(tenant))
+        case .assign(let row): try assign(row)
+        case .unassign(let row):
+            guard let known = book.memberships(of: row.member).first(where: { $0.container == row.container }) else {
+                throw Rejection(.notFound, "Expected \(row.member) to be a member of \(row.container), but it is none")
+            }
+            try remove([known])
+        case .grant(let row): return .made(key: try grant(row), tenantID: defaultTenantID)
+        case .withdraw(let key): try transaction.emit(IdentityRemoved(changeable(authorization: key)))
+        case .issue(let token, let passwordHash): try issue(token, passwordHash)
+        case .revoke(let tokenID):
+            guard let token = book.token(tokenID) else {
+                throw Rejection(.notFound, "Expected a token with the id '\(tokenID.prefix(64))', but there is none")
+            }
+            try transaction.emit(IdentityRemoved(token.key))
+        }
+        return .done
+    }
+
+    // MARK: Entities
+
+    private func create(_ row: EntityRecord) throws {
+        try Self.check(id: row.entity)
+        guard book[row.entity] == nil else {
+            throw Rejection(.alreadyExists, "Expected a new id, but \(row.entity) exists already")
+        }
+        try Self.checkRoom(book.entities.count, "users, groups, roles, tenants and mapping rules")
+        var row = row
+        row.key = transaction.newKey()
+        try save(row)
+    }
+
+    private func update(_ row: EntityRecord) throws {
+        let known = try changeable(row.entity)
+        var row = row
+        (row.key, row.requestsPerSecond) = (known.key, known.requestsPerSecond)
+        if row.passwordHash.isEmpty {
+            row.passwordHash = known.passwordHash
+        } else {
+            try remove(tokens: tokens(of: row.entity).filter(\.isSession))
+        }
+        try save(row)
+    }
+
+    private func save(_ row: EntityRecord) throws {
+        try Self.check(texts: [row.title, row.details, row.email, row.claimName, row.claimValue])
+        let twin = book.entities.first {
+            row.claimName != nil && $0.key != row.key
+                && ($0.claimName, $0.claimValue) == (row.claimName, row.claimValue)
+        }
+        if let twin {
+            throw Rejection(.alreadyExists, "Expected a new claim and value, but \(twin.entity) has the same")
+        }
+        try transaction.emit(EntitySaved(row))
+    }
+
+    /// All that hangs on it goes along, so that a later one with the same id starts with nothing.
+    private func delete(_ id: EntityID) throws {
+        let known = try changeable(id)
+        try remove(book.members.filter { $0.member == id || $0.container == id })
+        try remove(tokens: tokens(of: id))
+        for row in book.authorizations(of: id) { try transaction.emit(IdentityRemoved(row.key)) }
+        try transaction.emit(IdentityRemoved(known.key))
+    }
+
+    private func existing(_ id: EntityID) throws -> EntityRecord {
+        guard let row = book[id] else { throw Rejection(.notFound, "Expected \(id), but there is none") }
+        return row
+    }
+
+    private func changeable(_ id: EntityID) throws -> EntityRecord {
+        let row = try existing(id)
+        guard !ReadyRoles.isReady(row.key) else {
+            throw Rejection(.invalidArgument, "Expected something that can be changed, but \(id) is built in")
+        }
+        return row
+    }
+
+    // MARK: Members
+
+    private func assign(_ row: MemberRecord) throws {
+        guard row.container.kind.memberKinds.contains(row.member.kind) else {
+            throw Rejection(.invalidArgument, "Expected a possible member of \(row.container), but got \(row.member)")
+        }
+        _ = try existing(row.container)
+        try Self.check(texts: [row.container.name, row.member.name])
+        if row.member.kind == .client { try Self.check(id: row.member) } else { _ = try existing(row.member) }
+        guard !book.memberships(of: row.member).contains(where: { $0.container == row.container }) else {
+            throw Rejection(.alreadyExists, "Expected a new member, but \(row.member) is in \(row.container) already")
+        }
+        try add(row)
+    }
+
+    private func add(_ row: MemberRecord) throws {
+        try Self.checkRoom(book.members.count, "memberships")
+        var row = row
+        row.key = transaction.newKey()
+        try transaction.emit(MemberAdded(row))
+    }
+
+    /// One user with a password stays an administrator, whatever becomes of groups and identity providers.
+    private func remove(_ rows: [MemberRecord]) throws {
+        func isAdmin(_ row: MemberRecord) -> Bool { row.container == ReadyRoles.admin && row.member.kind == .user }
+        if let last = rows.first(where: isAdmin), book.members.count(where: isAdmin) == 1 {
+            throw Rejection(
+                .invalidState,
+                "Expected another user with the role 'admin', but \(last.member) is the last; give it to somebody first"
+            )
+        }
+        for row in rows { try transaction.emit(IdentityRemoved(row.key)) }
+    }
+
+    // MARK: Authorizations
+
+    private func grant(_ row: AuthorizationRecord) throws -> Key {
+        try Self.check(row)
+        if row.owner.kind == .client { try Self.check(id: row.owner) } else { _ = try changeable(row.owner) }
+        var row = row
+        if row.key == Key(0) {
+            try Self.checkRoom(book.authorizations.count, "authorizations")
+            row.key = transaction.newKey()
+        } else {
+            _ = try changeable(authorization: row.key)
+        }
+        try transaction.emit(AuthorizationSaved(row))
+        return row.key
+    }
+
+    private func changeable(authorization key: Key) throws -> Key {
+        guard book.authorizations.contains(where: { $0.key == key }) else {
+            throw Rejection(.notFound, "Expected an authorization with key \(key), but there is none")
+        }
+        guard !ReadyRoles.isReady(key) else {
+            throw Rejection(.invalidArgument, "Expected an authorization that can be changed, but \(key) is built in")
+        }
+        return key
+    }
+
+    private static func check(_ row: AuthorizationRecord) throws {
+        func refusal(_ expected: [String], _ what: String, _ found: String) -> Rejection {
+            let words = expected.joined(separator: ", ")
+            return Rejection(.invalidArgument, "Expected one of \(words) as \(what), but got '\(found.prefix(64))'")
+        }
+        try check(texts: [row.resourceID])
+        guard let known = ResourceTypes.permissions(of: row.resourceType) else {
+            throw refusal(ResourceTypes.all.map(\.name), "the resource type", row.resourceType)
+        }
+        if let unknown = row.permissionNames.isEmpty ? "" : row.permissionNames.first(where: { !known.contains($0) }) {
+            throw refusal(known, "a permission on \(row.resourceType)", unknown)
+        }
+        let properties = ResourceTypes.taskProperties + [Access.everything]
+        if row.resourceType == "USER_TASK", !properties.contains(row.resourceID) {
+            throw refusal(properties, "the property of a user task", row.resourceID)
+        }
+    }
+
+    // MARK: Tokens
+
+    private func tokens(of id: EntityID) -> [TokenRecord] {
+        id.kind == .user ? book.tokens.filter { $0.username == id.name } : []
+    }
+
+    private func remove(tokens: some Sequence<TokenRecord>) throws {
+        for token in tokens { try transaction.emit(IdentityRemoved(token.key)) }
+    }
+
+    private func issue(_ token: TokenRecord, _ passwordHash: [UInt8]) throws {
+        let user = try existing(EntityID(.user, token.username))
+        guard passwordHash.isEmpty || passwordHash == user.passwordHash else {
+            throw Rejection(.forbidden, "Expected the user's password, but it has just been changed")
+        }
+        try Self.check(texts: [token.title])
+        guard book.token(token.tokenID) == nil else {
+            throw Rejection(.alreadyExists, "Expected a new token id, but got one that is in use")
+        }
+        let now = token.createdAt
+        let expired = book.tokens.filter { $0.hasExpired(at: now) }
+        let own = tokens(of: user.entity).filter { $0.isSession == token.isSession && !$0.hasExpired(at: now) }
+        if token.isSession {
+            try remove(tokens: own.dropLast(Self.sessionLimit - 1))
+        } else if own.count >= Self.tokenLimit {
+            throw Rejection(.invalidState, "Expected at most \(Self.tokenLimit) tokens for a user; revoke one first")
+        }
+        try Self.checkRoom(book.tokens.count - expired.count, "tokens and sessions")
+        try remove(tokens: expired)
+        var token = token
+        token.key = transaction.newKey()
+        try transaction.emit(TokenIssued(token))
+    }
+
+    // MARK: Bounds
+
+    /// Ids are ASCII, so that no two look alike. `search`, `.` and `..` could not be reached by a path.
+    private static func check(id: EntityID) throws {
+        let (signs, limit) = id.kind == .tenant ? ("_.-", tenantIDBytes) : ("_.-@+~", idBytes)
+        let isPlain = id.name.unicodeScalars.allSatisfy {
+            switch $0 {
+            case "a"..."z", "A"..."Z", "0"..."9": true
+            default: signs.unicodeScalars.contains($0)
+            }
+        }
+        guard isPlain, (1...limit).contains(id.name.utf8.count), !["search", ".", ".."].contains(id.name) else {
+            throw Rejection(
+                .invalidArgument,
+                "Expected an id of 1 to \(limit) letters, digits and \(signs) other than 'search', but got \(id)"
+            )
+        }
+    }
+
+    private static func check(texts: [String?]) throws {
+        guard let count = texts.compactMap({ $0?.utf8.count }).max(), count > textBytes else { return }
+        throw Rejection(.invalidArgument, "Expected texts of at most \(textBytes) bytes, but got one of \(count)")
+    }
+
+    private static func checkRoom(_ count: Int, _ what: String) throws {
+        guard count >= IdentityBook.rowLimit else { return }
+        throw Rejection(.invalidState, "Expected at most \(IdentityBook.rowLimit) \(what); remove some first")
+    }
+}

@@ -1,0 +1,325 @@
+import Records
+
+// What each of the engine's commands needs of somebody who has logged in, in one place so that it can be reviewed.
+// docs/security.md has the same as a table.
+
+// MARK: Deployments and starts
+
+extension Command.Deploy {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        try access.require(.deploy)
+    }
+}
+
+extension Command.DeleteResource {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        if let file = try state.fileVersion(key), access.belongs(to: file.tenantID) {
+            return try access.require(.deleteResource, on: file.resourceID)
+        }
+        try access.require(.deleteProcess, on: access.process(ofDefinition: key, state))
+    }
+}
+
+extension Command.CreateInstance {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        switch definition {
+        case .processID(let processID, _): try access.require(.createInstance, on: processID)
+        case .key(let key): try access.require(.createInstance, on: access.process(ofDefinition: key, state))
+        }
+    }
+}
+
+extension Command.EvaluateConditions {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        let process = try definitionKey.map { try access.process(ofDefinition: $0, state) }
+        try access.require(.createInstance, on: process ?? Access.everything)
+    }
+}
+
+extension Command.PublishMessage {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        try access.require(.publish, on: name)
+    }
+}
+
+extension Command.CorrelateMessage {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        if access.allows(.createInstance), access.allows(.updateInstance) { return }
+        try access.require(.publish, on: name)
+    }
+}
+
+extension Command.EvaluateExpression {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.evaluate)
+        guard let scope else { return try access.require(tenant: tenantID) }
+        try access.require(.readInstance, element: scope, state)
+    }
+}
+
+extension Command.LiftQuarantine {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: defaultTenantID)
+        try access.require(.updateSystem)
+    }
+}
+
+// MARK: Instances
+
+extension Command.CancelInstance {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.cancelInstance, instance: key, state)
+    }
+}
+
+extension Command.ModifyInstance {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.modifyInstance, instance: key, state)
+    }
+}
+
+extension Command.MigrateInstance {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.updateInstance, instance: key, state)
+        try access.require(.updateInstance, on: access.process(ofDefinition: definitionKey, state))
+    }
+}
+
+extension Command.SuspendInstance {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.suspendInstance, instance: key, state)
+    }
+}
+
+extension Command.ResumeInstance {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.suspendInstance, instance: key, state)
+    }
+}
+
+extension Command.AssignBusinessID {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.updateInstance, instance: key, state)
+    }
+}
+
+extension Command.DeleteInstance {
+    /// The group does not see its history: an instance that is there is checked by the node that has looked it up.
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        guard try state.processInstance(key) == nil, access.allowsSome(.deleteInstance) else {
+            return try access.require(.deleteInstance, instance: key, state)
+        }
+    }
+}
+
+extension Command.SetVariables {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.updateInstance, element: scope, state)
+    }
+}
+
+extension Command.ActivateAdHocElements {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.updateInstance, element: key, state)
+    }
+}
+
+extension Command.ResolveIncident {
+    func authorize(_ access: Access, in state: any GroupState) throws { try access.require(incident: key, state) }
+}
+
+// MARK: Jobs
+
+extension Command.ActivateJobs {
+    /// Jobs are found by type and tenant, so a grant for only some processes is not enough.
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        for tenantID in tenantIDs { try access.require(tenant: tenantID) }
+        guard !access.allows(.work, on: type), !access.allows(.updateInstance) else { return }
+        throw access.refusal("the role 'worker:\(type.prefix(100))' or the permission \(Permission.updateInstance) '*'")
+    }
+}
+
+extension Command.CompleteJob {
+    func authorize(_ access: Access, in state: any GroupState) throws { try access.require(job: key, state) }
+}
+
+extension Command.FailJob {
+    package func authorize(_ access: Access, in state: any GroupState) throws { try access.require(job: key, state) }
+}
+
+extension Command.ThrowJobError {
+    package func authorize(_ access: Access, in state: any GroupState) throws { try access.require(job: key, state) }
+}
+
+extension Command.JobChange {
+    package func authorize(_ access: Access, in state: any GroupState) throws { try access.require(job: key, state) }
+}
+
+extension Command.CompleteAdHocJob {
+    package func authorize(_ access: Access, in state: any GroupState) throws { try access.require(job: key, state) }
+}
+
+extension Command.CompleteTaskListener {
+    package func authorize(_ access: Access, in state: any GroupState) throws { try access.require(job: key, state) }
+}
+
+// MARK: User tasks
+
+extension Command.AssignUserTask {
+    /// To claim a task is to assign it to oneself, without taking it from somebody else.
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        let holder = try state.userTask(key)?.assignee
+        let isClaim = access.isNamed(assignee) && (!allowOverride || holder.map(access.isNamed) ?? true)
+        try access.require(isClaim ? "CLAIM" : "UPDATE", task: key, state)
+    }
+}
+
+extension Command.UnassignUserTask {
+    func authorize(_ access: Access, in state: any GroupState) throws { try access.require("UPDATE", task: key, state) }
+}
+
+extension Command.UserTaskChange {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require("UPDATE", task: key, state)
+    }
+}
+
+extension Command.CompleteUserTask {
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require("COMPLETE", task: key, state)
+    }
+}
+
+// MARK: Batch operations
+
+extension BatchOperationKind {
+    /// What is needed for each of its items.
+    package var itemPermission: Permission {
+        switch self {
+        case .cancel: .cancelInstance
+        case .resolveIncident, .migrate: .updateInstance
+        case .modify: .modifyInstance
+        case .delete: .deleteInstance
+        case .suspend, .resume: .suspendInstance
+        }
+    }
+
+    /// - Throws: a rejection, unless an operation of this kind may be created.
+    package func authorize(_ access: Access) throws {
+        guard !access.allows(.createBatch) else { return }
+        try access.require(Permission("BATCH", "CREATE_BATCH_OPERATION_" + (self == .resume ? .suspend : self).word))
+    }
+}
+
+extension Command.CreateBatchOperation {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try kind.authorize(access)
+        try authorizeTarget(access, state)
+    }
+
+    fileprivate func authorizeTarget(_ access: Access, _ state: any GroupState) throws {
+        guard let definitionKey else { return }
+        try access.require(.updateInstance, on: access.process(ofDefinition: definitionKey, state))
+    }
+}
+
+extension Command.AddBatchItems {
+    /// The node that has searched for the items has left out those that the requester may not change.
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        guard try state.batchOperation(key)?.actorID == access.subject else { throw unknown("a batch operation", key) }
+    }
+}
+
+extension Command.ControlBatchOperation {
+    /// An operation has no tenant: where tenants are kept apart, it is its creator's alone.
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        guard let operation = try state.batchOperation(key), operation.actorID == access.subject || !access.isConfined
+        else { throw unknown("a batch operation", key) }
+        if operation.state == .created, operation.actorID == access.subject { return }
+        try access.require(.updateBatch)
+    }
+}
+
+extension Command.RehearseChange {
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        guard operation.kind != .resolveIncident else { return try access.require(incident: key, state) }
+        if operation.kind == .delete { return try Command.DeleteInstance(key: key).authorize(access, in: state) }
+        try access.require(operation.kind.itemPermission, instance: key, state)
+        try operation.authorizeTarget(access, state)
+    }
+}
+
+// MARK: What a key belongs to
+
+/// The same words for what is not there and for what belongs to another tenant.
+private func unknown(_ noun: String, _ key: Key) -> Rejection {
+    Rejection(.notFound, "Expected \(noun) with key \(key), but there is none, or it has ended")
+}
+
+extension Access {
+    fileprivate func isNamed(_ name: String) -> Bool { userName?.hasSameBytes(as: name) ?? false }
+
+    fileprivate func process(ofDefinition key: Key, _ state: any GroupState) throws -> String {
+        guard let definition = try state.definition(key), belongs(to: definition.tenantID) else {
+            throw unknown("a process definition", key)
+        }
+        return definition.processID
+    }
+
+    /// The id of the process that something belongs to.
+    ///
+    /// - Parameter instance: nil if what has the key is not there.
+    private func process(of instance: Key?, _ noun: String, _ key: Key, _ state: any GroupState) throws -> String {
+        guard let instance, let record = try state.processInstance(instance), belongs(to: record.tenantID) else {
+            throw unknown(noun, key)
+        }
+        return try process(ofDefinition: record.definitionKey, state)
+    }
+
+    fileprivate func require(_ permission: Permission, instance key: Key, _ state: any GroupState) throws {
+        guard !isAdministrator else { return }
+        try require(permission, on: process(of: key, "a process instance", key, state))
+    }
+
+    fileprivate func require(_ permission: Permission, element key: Key, _ state: any GroupState) throws {
+        guard !isAdministrator else { return }
+        let instance = try state.elementInstance(key)?.processInstanceKey
+        try require(permission, on: process(of: instance, "an element or process instance", key, state))
+    }
+
+    fileprivate func require(incident key: Key, _ state: any GroupState) throws {
+        guard !isAdministrator else { return }
+        try require(
+            .updateInstance,
+            on: process(of: state.incident(key)?.processInstanceKey, "an incident", key, state)
+        )
+    }
+
+    fileprivate func require(job key: Key, _ state: any GroupState) throws {
+        guard !isAdministrator else { return }
+        guard let job = try state.job(key), belongs(to: job.tenantID) else { throw unknown("a job", key) }
+        if allows(.work, on: job.type) || allows(.updateInstance) { return }
+        try require(.updateInstance, on: process(of: job.processInstanceKey, "a job", key, state))
+    }
+
+    /// - Parameter action: `CLAIM`, `COMPLETE` or `UPDATE`, which includes the other two.
+    fileprivate func require(_ action: String, task key: Key, _ state: any GroupState) throws {
+        guard !isAdministrator else { return }
+        guard let task = try state.userTask(key) else { throw unknown("a user task", key) }
+        let processID = try process(of: task.processInstanceKey, "a user task", key, state)
+        var properties = [Access.everything]
+        if task.assignee.map(isNamed) ?? false { properties.append("assignee") }
+        if task.candidateUsers.contains(where: isNamed) { properties.append("candidateUsers") }
+        if task.candidateGroups.contains(where: groups.contains) { properties.append("candidateGroups") }
+        for word in [action, "UPDATE"] {
+            if allows(.process("\(word)_USER_TASK"), on: processID) { return }
+            if properties.contains(where: { allows(.userTask(word), on: $0) }) { return }
+        }
+        try require(.process("\(action)_USER_TASK"), on: processID)
+    }
+}

@@ -1,0 +1,97 @@
+import ArgumentParser
+import Authentication
+import Glibc
+import HTTPAPI
+import Logging
+import Node
+
+/// Whether clients have to log in, and how. All nodes of a cluster are given the same.
+struct LoginOptions: ParsableArguments {
+    private static let setupTokenFile = "setup-token"
+
+    @Flag(help: "Require a login, check permissions and keep an audit log: see docs/security.md.")
+    var auth = false
+
+    @Flag(help: "Keep tenants apart: everybody sees only the tenants that they are members of.")
+    var multiTenancy = false
+
+    @Flag(help: "Refuse all requests while this node is cut off from the majority and could miss a revocation.")
+    var authStrict = false
+
+    @Option(help: ArgumentHelp("Also accept tokens of this OpenID Connect issuer.", valueName: "url"))
+    var oidcIssuer: String?
+
+    @Option(help: ArgumentHelp("The audience that those tokens must name.", valueName: "name"))
+    var oidcAudience: String?
+
+    @Option(help: ArgumentHelp("The issuer's key set (JWKS). Default: the issuer is asked.", valueName: "url-or-file"))
+    var oidcKeys: String?
+
+    @Option(help: ArgumentHelp("The claim that names the user.", valueName: "claim"))
+    var oidcUsernameClaim = "sub"
+
+    @Option(help: ArgumentHelp("A token with this claim stands for the client that it names.", valueName: "claim"))
+    var oidcClientIdClaim: String?
+
+    @Option(help: ArgumentHelp("The claim that lists the groups.", valueName: "claim"))
+    var oidcGroupsClaim: String?
+
+    func validate() throws {
+        guard auth || !multiTenancy && !authStrict && oidcIssuer == nil else {
+            throw ValidationError("Expected --auth beside --multi-tenancy, --auth-strict and --oidc-issuer.")
+        }
+        guard let oidcIssuer, oidcAudience != nil else {
+            guard [oidcIssuer, oidcAudience, oidcKeys, oidcClientIdClaim, oidcGroupsClaim].allSatisfy({ $0 == nil })
+            else {
+                throw ValidationError("Expected both --oidc-issuer and --oidc-audience for OpenID Connect.")
+            }
+            return
+        }
+        let place = oidcKeys ?? oidcIssuer
+        guard IdentityProvider.isSafe(url: place) || oidcKeys != nil && access(place, R_OK) == 0 else {
+            throw ValidationError(
+                "Expected an HTTPS address or a readable file for the issuer's keys, but got '\(place)'."
+            )
+        }
+    }
+
+    /// Nil without `--auth`. If it fails, the node is stopped.
+    ///
+    /// - Parameter isLocal: whether only users of this machine can reach the server.
+    func gate(of node: ThalwegNode, data: String, isLocal: Bool, _ logger: Logger) async throws -> Gatekeeper? {
+        guard auth else {
+            if node.identities.hasAdministrator {
+                logger.warning("this server has accounts, but was started without --auth: everybody may do everything")
+            }
+            return nil
+        }
+        var settings = Gatekeeper.Settings()
+        (settings.hasTenants, settings.isStrict) = (multiTenancy, authStrict)
+        settings.setupToken = isLocal ? nil : SecretHash.randomText(bytes: 32)
+        settings.provider = provider.map { IdentityProvider($0, logger: logger) }
+        let gate = Gatekeeper(settings, identities: node.identities, commands: node.commands, logger: logger)
+        let path = "\(data)/\(Self.setupTokenFile)"
+        unlink(path)
+        guard !node.identities.hasAdministrator else { return gate }
+        var command = "thalweg admin init NAME"
+        if let token = settings.setupToken {
+            do {
+                try node.keep(secret: token, as: Self.setupTokenFile)
+            } catch {
+                await node.stop()
+                throw ServeFailure("thalweg cannot start: \(error)")
+            }
+            command += " --setup-token-file \(path)"
+        }
+        logger.notice("this node knows of no administrator; create one", metadata: ["command": "\(command)"])
+        return gate
+    }
+
+    private var provider: IdentityProvider.Settings? {
+        guard let oidcIssuer, let oidcAudience else { return nil }
+        var settings = IdentityProvider.Settings(issuer: oidcIssuer, audience: oidcAudience)
+        (settings.keys, settings.usernameClaim) = (oidcKeys, oidcUsernameClaim)
+        (settings.clientIDClaim, settings.groupsClaim) = (oidcClientIdClaim, oidcGroupsClaim)
+        return settings
+    }
+}

@@ -1,0 +1,48 @@
+import ProcessEngine
+import Testing
+
+@testable import HTTPAPI
+
+@Suite struct AccessPartsTests {
+    private static let rows = ["ada", "bob", "a*b", nil, "bob"].enumerated().map { place, name in
+        ViewRow(values: [.integer(Int64(place + 1)), ViewValue(text: name)])
+    }
+
+    private static func keys(
+        _ filter: SearchFilter = .all([]),
+        at position: SearchPosition = .offset(0),
+        limit: Int = 9
+    ) -> [ViewValue] {
+        let view = View.listing("name", [ViewField("name", .string, isNullable: true)])
+        let sort = [SearchSort(field: 1, isDescending: true)]
+        let request = SearchRequest(view: view, filter: filter, sort: sort, position: position, limit: limit)
+        return request.page(of: Self.rows).rows.map { $0.values[0] }
+    }
+
+    @Test func `rows at hand are sorted and paged in both directions`() {
+        #expect(Self.keys() == [5, 2, 1, 3, 4].map { .integer($0) })
+        #expect(Self.keys(at: .after([.text("bob"), .integer(5)]), limit: 2) == [.integer(2), .integer(1)])
+        #expect(Self.keys(at: .before([.text("a*b"), .integer(3)]), limit: 2) == [.integer(2), .integer(1)])
+        #expect(Self.keys(at: .offset(4)) == [.integer(4)])
+    }
+
+    @Test(
+        arguments: [("a*", [1, 3]), ("*b", [5, 2, 3]), ("?d?", [1]), ("a\\*b", [3]), ("**o**", [5, 2]), ("a", [])]
+            as [(String, [Int64])]
+    )
+    func `a pattern finds its rows`(pattern: String, keys: [Int64]) {
+        #expect(Self.keys(.compare(field: 1, .like, values: [.text(pattern)])) == keys.map { .integer($0) })
+    }
+
+    @Test func `large bodies of strangers share a bounded room, and give it back`() {
+        let bodies = StrangerBodies()
+        func fits(_ count: Int) -> Bool { StrangerBodies.Share(of: bodies).grow(to: count) }
+        var shares = (0..<4).map { _ in StrangerBodies.Share(of: bodies) }
+
+        #expect(shares.allSatisfy { $0.grow(to: 32 << 20) })
+        #expect(!fits(1 << 20) && fits(60_000))
+
+        shares.removeLast()
+        #expect(fits(1 << 20) && shares.count == 3)
+    }
+}

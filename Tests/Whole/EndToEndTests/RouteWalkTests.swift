@@ -1,0 +1,168 @@
+import Foundation
+import JSON
+import NIOHTTP1
+import ProcessKit
+import Testing
+
+@testable import HTTPAPI
+
+/// Every route there is, asked about things that exist by those who must get nothing.
+@Suite(.timeLimit(.minutes(3))) struct RouteWalkTests {
+    private static let open: Set = [
+        "GET /thalweg/v1/live", "GET /thalweg/v1/ready", "GET /v2/status", "POST /v2/setup/user",
+        "POST /thalweg/v1/session", "GET /", "HEAD /", "GET /assets/{version}/{file}", "HEAD /assets/{version}/{file}",
+        "GET /assets/{version}/{folder}/{file}", "HEAD /assets/{version}/{folder}/{file}",
+    ]
+    /// What everybody who has logged in is told: about the server, and about themselves.
+    private static let forAll: Set = [
+        "GET /v2/topology", "GET /v2/license", "GET /v2/system/configuration", "GET /v2/authentication/me",
+        "POST /thalweg/v1/echo", "POST /thalweg/v1/tokens/search",
+    ]
+    /// Bodies that get past the check of their syntax, by the end of the path.
+    private static let bodies = [
+        "{jobKey}/error": #"{"errorCode":"a"}"#, "{jobKey}": #"{"changeset":{"retries":1}}"#,
+        "/assignment": #"{"assignee":"a"}"#, "/variables": #"{"variables":{"a":1}}"#,
+        "business-id-assignment": #"{"businessId":"a"}"#, "}/activation": #"{"elements":[{"elementId":"a"}]}"#,
+        "}/migration": #"{"targetProcessDefinitionKey":"1","mappingInstructions":[]}"#,
+        "}/modification": #"{"terminateInstructions":[{"elementId":"Work"}]}"#,
+    ]
+
+    private static var guarded: [Route] { HTTPAPI.routes.filter { !Self.open.contains($0.name) } }
+
+    /// Fills a tenant with one of everything.
+    ///
+    /// - Returns: what stands for the parameters of paths.
+    private static func fill(_ root: Account, tenant: String) async throws -> [String: String] {
+        let file = "\(root.server.folder)/note.txt"
+        try "a note".write(toFile: file, atomically: true, encoding: .utf8)
+        try await root.client("deploy", Locations.model("guarded"), file, "--tenant", tenant)
+        var keys = [
+            "nodeId": "1", "id": "root", "member": "root", "tokenId": String(root.token.split(separator: "_")[1]),
+        ]
+        _ = try await root.start("guarded", tenant: tenant)
+        try await root.call("POST", "/v2/process-instances/resumption", #"{"filter":{}}"#)
+        for (name, collection) in [
+            ("processInstanceKey", "process-instances"), ("processDefinitionKey", "process-definitions"),
+            ("elementInstanceKey", "jobs"), ("jobKey", "jobs"), ("userTaskKey", "user-tasks"),
+            ("incidentKey", "incidents"), ("variableKey", "variables"), ("resourceKey", "resources"),
+            ("batchOperationKey", "batch-operations"), ("auditLogKey", "audit-logs"),
+            ("authorizationKey", "authorizations"),
+        ] {
+            keys[name] = try #require(try await root.search(collection).first?.text(name))
+        }
+        keys["adHocSubProcessInstanceKey"] = keys["elementInstanceKey"]
+        return keys
+    }
+
+    private static func ask(_ route: Route, _ keys: [String: String], as account: Account) async throws -> HTTPReply {
+        let segments = try route.pattern.split(separator: "/").map { segment in
+            if segment == "{id}", route.pattern.hasPrefix("/v2/roles") { return "admin" }
+            guard segment.first == "{" else { return String(segment) }
+            return try #require(keys[String(segment.dropFirst().dropLast())] as String?, "\(route.name)")
+        }
+        let body = Self.bodies.first { route.pattern.hasSuffix($0.key) }?.value ?? "{}"
+        let hasBody = route.body != .ignored
+        return try await account.send(route.method.rawValue, "/" + segments.joined(separator: "/"), hasBody ? body : "")
+    }
+
+    private static func isEmptyPage(_ reply: HTTPReply) -> Bool {
+        reply.status == 200 && reply.json["items"] == .array([]) && reply.json["page"].integer("totalItems") == 0
+    }
+
+    /// The control: whoever has the right gets from the same requests what an administrator gets.
+    private static func expectSameReads(_ keys: [String: String], as user: Account, and root: Account) async throws {
+        let words = ["process-", "element-", "jobs", "incidents", "variables", "user-tasks", "subscriptions", "timers"]
+        var found = 0
+        for route in Self.guarded where route.need == .login && words.contains(where: route.pattern.contains) {
+            let (reply, full) = (try await Self.ask(route, keys, as: user), try await Self.ask(route, keys, as: root))
+            #expect(reply.status == full.status && reply.body == full.body, "\(route.name): \(reply)")
+            if reply.isSuccess, !Self.isEmptyPage(reply) { found += 1 }
+        }
+        #expect(found > 25)
+    }
+
+    @Test func `every route says what it needs, and only the known ones are open`() {
+        #expect(HTTPAPI.routes.filter { $0.need == nil }.map(\.name) == [])
+        #expect(Set(HTTPAPI.routes.filter { $0.need == .open }.map(\.name)) == Self.open)
+    }
+
+    @Test func `strangers get 401, and a user without grants gets nothing`() async throws {
+        try await TestServer.withLogin { root in
+            let keys = try await Self.fill(root, tenant: "<default>")
+            let nobody = try await root.user("nobody")
+            #expect(Self.guarded.count > 250)
+
+            for route in Self.guarded {
+                let stranger = try await Self.ask(route, keys, as: Account(root.server))
+                #expect(stranger.status == 401, "\(route.name): \(stranger)")
+                guard !Self.forAll.contains(route.name) else { continue }
+                let reply = try await Self.ask(route, keys, as: nobody)
+                let isRefused = [403, 501].contains(reply.status) || route.name == "DELETE /thalweg/v1/session"
+                #expect(isRefused || Self.isEmptyPage(reply), "\(route.name): \(reply)")
+            }
+
+            let own = try await nobody.call("POST", "/thalweg/v1/tokens/search").items
+            #expect(own.map { $0.text("username") } == ["nobody"])
+        }
+    }
+
+    @Test func `nothing of one tenant exists for another, whatever its roles`() async throws {
+        try await TestServer.withLogin(["--multi-tenancy"]) { root in
+            for tenant in ["north", "south"] { try await root.client("tenants", "create", tenant) }
+            let keys = try await Self.fill(root, tenant: "north")
+            let spy = try await root.user(
+                "spy",
+                in: "tenants/south",
+                "roles/operator",
+                "roles/developer",
+                "roles/worker"
+            )
+            try await root.grant("spy", "AUDIT_LOG", "*", "READ")
+            let insider = try await root.user("insider", in: "tenants/north", "roles/reader")
+
+            for route in Self.guarded where !Self.forAll.contains(route.name) && !route.pattern.contains("/me/") {
+                let reply = try await Self.ask(route, keys, as: spy)
+                if route.pattern == "/v2/audit-logs/search" {
+                    #expect(reply.json.items.allSatisfy { $0.text("actorId") == "spy" }, "\(reply)")
+                } else if route.pattern.contains("Key}"), !route.pattern.contains("authorizationKey") {
+                    #expect(reply.status == 404, "\(route.name): \(reply)")
+                } else {
+                    #expect(!reply.isSuccess || Self.isEmptyPage(reply), "\(route.name): \(reply)")
+                }
+            }
+
+            try await Self.expectSameReads(keys, as: insider, and: root)
+        }
+    }
+
+    @Test func `a grant for one process shows and allows nothing of another`() async throws {
+        try await TestServer.withLogin { root in
+            let keys = try await Self.fill(root, tenant: "<default>")
+            let (other, own) = (try await root.user("other"), try await root.user("own"))
+            for (user, process) in [("other", "one-task"), ("own", "guarded")] {
+                for verb in ["READ", "UPDATE", "CANCEL", "MODIFY", "SUSPEND", "DELETE"] {
+                    try await root.grant(user, "PROCESS_DEFINITION", process, "\(verb)_PROCESS_INSTANCE")
+                }
+                try await root.grant(
+                    user,
+                    "PROCESS_DEFINITION",
+                    process,
+                    "READ_PROCESS_DEFINITION",
+                    "READ_USER_TASK",
+                    "UPDATE_USER_TASK"
+                )
+            }
+
+            for route in Self.guarded where !Self.forAll.contains(route.name) && !route.pattern.contains("/me/") {
+                let reply = try await Self.ask(route, keys, as: other)
+                if route.pattern.contains("Key}") {
+                    #expect(reply.status == 403, "\(route.name): \(reply)")
+                } else {
+                    #expect(!reply.isSuccess || Self.isEmptyPage(reply), "\(route.name): \(reply)")
+                }
+            }
+
+            try await Self.expectSameReads(keys, as: own, and: root)
+        }
+    }
+}
