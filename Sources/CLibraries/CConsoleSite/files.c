@@ -98,6 +98,9 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/live.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/live.mjs"
     , 0}},
+    {"assets/login.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/login.mjs"
+    , 0}},
     {"assets/main.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/main.mjs"
     , 0}},

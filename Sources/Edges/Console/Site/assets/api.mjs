@@ -30,6 +30,8 @@ function answered(response, text) {
 
 async function request(method, path, { body, signal, headers, time = queryTime } = {}) {
     const isPlain = body === undefined || body instanceof FormData;
+    // No page of another site can send this field, so the server takes the session's cookie beside it.
+    const fields = { 'X-Requested-With': 'Thalweg', ...headers };
     const end = AbortSignal.timeout(time);
     let response;
     let text;
@@ -38,7 +40,7 @@ async function request(method, path, { body, signal, headers, time = queryTime }
             method,
             signal: signal ? AbortSignal.any([signal, end]) : end,
             cache: 'no-store',
-            headers: isPlain ? headers : { 'Content-Type': 'application/json', ...headers },
+            headers: isPlain ? fields : { 'Content-Type': 'application/json', ...fields },
             body: isPlain ? body : serialized(body),
         });
         text = await response.text();
@@ -90,6 +92,11 @@ export async function command(method, path, body) {
     }
     return request(method, path, options);
 }
+
+/** Begins a session. Its cookie is the browser's business: no script can read it. */
+export const logIn = (username, password) => request('POST', '/thalweg/v1/session', { body: { username, password } });
+
+export const logOut = () => request('DELETE', '/thalweg/v1/session');
 
 /** What a batch operation would do, without doing it. */
 export const rehearsal = (path, body) => request('POST', `${path}?dryRun=true`, { body, time: commandTime });

@@ -1,8 +1,10 @@
 // Holds what the page shows: where the reader is, what was loaded, what is asked and told.
 
+import { query } from './api.mjs';
 import { frame } from './frame.mjs';
 import { keyPressed } from './keys.mjs';
 import { watch } from './live.mjs';
+import { loginPage } from './login.mjs';
 import { problemText } from './notices.mjs';
 import { pages, unknownPage } from './pages.mjs';
 import { render } from './render.mjs';
@@ -29,18 +31,51 @@ export class Console {
     }
 
     start() {
-        addEventListener('hashchange', () => this.open());
-        addEventListener('keydown', event => keyPressed(this, event));
+        addEventListener('hashchange', () => this.isLocked || this.open());
+        addEventListener('keydown', event => this.isLocked || keyPressed(this, event));
+        this.begin();
+    }
+
+    /** Loads everything anew: at the start, and after a login. */
+    begin() {
+        this.isLocked = false;
+        this.loginProblem = undefined;
+        this.route = undefined;
         this.open();
         // The state of the cluster stands on every page.
-        watch(
+        this.watching = watch(
             reader => reader.get('/thalweg/v1/cluster/status'),
             status => {
                 this.status = status;
-                this.draw();
+                this.show(status);
             },
             { every: 3_000 },
         );
+        query('/v2/authentication/me').then(
+            me => {
+                this.me = me;
+                this.draw();
+            },
+            // What is wrong, the page finds out by itself.
+            () => {},
+        );
+    }
+
+    /** Forgets what was shown, and asks who the reader is. */
+    lock() {
+        this.loading?.stop();
+        this.watching?.stop();
+        this.loading = this.watching = this.me = this.question = undefined;
+        this.status = {};
+        this.notices = [];
+        this.isLocked = true;
+        this.draw();
+    }
+
+    /** Draws what has been loaded, unless the session turns out to be over. */
+    show({ error }) {
+        if (error?.status === 401) this.lock();
+        else this.draw();
     }
 
     get page() {
@@ -77,7 +112,7 @@ export class Console {
                 reader => load(reader, this),
                 state => {
                     this.state = state;
-                    this.draw();
+                    this.show(state);
                 },
                 { every, state: this.state },
             );
@@ -106,6 +141,11 @@ export class Console {
     }
 
     draw() {
+        if (this.isLocked) {
+            document.title = t('login.title');
+            render(this.container, [loginPage(this)]);
+            return;
+        }
         document.title = `${this.page.title?.(this) ?? t('page.unknown')} – Thalweg`;
         render(this.container, frame(this));
     }

@@ -2,6 +2,7 @@
 
 import { h } from './element.mjs';
 import { shortTime } from './figures.mjs';
+import { account } from './login.mjs';
 import { loadingProblemText, problemText } from './notices.mjs';
 import { navigation } from './pages.mjs';
 import { linkTo } from './route.mjs';
@@ -21,6 +22,8 @@ function clusterState({ data, error }) {
 }
 
 function clusterLight(status) {
+    // Not every reader may see it.
+    if (status.error?.status === 403) return h('span', { class: 'spacer' });
     const state = clusterState(status);
     return h(
         'a',
@@ -166,6 +169,7 @@ export function frame(console) {
             searchField(console),
             menu(console),
             clusterLight(console.status),
+            account(console),
             languageChoice(console),
         ),
         h(

@@ -29,7 +29,10 @@ async function load(reader) {
             sort: { field: 'processDefinitionId' },
         }),
         reader.search('/thalweg/v1/timers/search', {}, { limit: shownRows, sort: { field: 'dueAt' } }),
-        reader.get('/thalweg/v1/cluster/members'),
+        // Not every reader may see the cluster.
+        reader.get('/thalweg/v1/cluster/members').catch(error => {
+            if (error.status !== 403) throw error;
+        }),
     ]);
     const ids = definitions.items.map(definition => definition.processDefinitionId);
     const load = await reader.tally('/v2/process-instances/search', { state: running }, 'processDefinitionId', ids);
@@ -107,6 +110,7 @@ function next({ timers }, now) {
 }
 
 function nodes({ members }) {
+    if (!members) return undefined;
     return card(
         t('overview.nodes'),
         h(
