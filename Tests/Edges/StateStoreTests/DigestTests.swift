@@ -2,6 +2,7 @@ import Alarms
 import ClusterState
 import Foundation
 import Identifiers
+import Identity
 import Randomness
 import Records
 import SQLite
@@ -505,4 +506,10 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(AlarmRecord.blank)
     try state.insert(SilenceRecord.blank)
     try state.insert(AlarmHistoryRecord.blank)
+    try state.insert(EntityRecord.blank)
+    try state.insert(MemberRecord.blank)
+    try state.insert(AuthorizationRecord.blank)
+    try state.insert(TokenRecord.blank)
+    try state.insert(IdentityVersionRecord.blank)
+    try state.insert(AuditRecord.blank)
 }
