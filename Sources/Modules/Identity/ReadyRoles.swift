@@ -97,11 +97,13 @@ package enum ReadyRoles {
 
     private static let reading: [Permission] = [
         .readDefinition, .readInstance, .process("READ_USER_TASK"), .readResource, .readBatch, .readSystem,
+        .clusterVariable("READ"), .globalListener("READ"),
     ]
 
     private static let running: [Permission] = [
         .createInstance, .updateInstance, .cancelInstance, .process("UPDATE_USER_TASK"), .process("CLAIM_USER_TASK"),
-        .process("COMPLETE_USER_TASK"), .publish, .evaluate,
+        .process("COMPLETE_USER_TASK"), .publish, .evaluate, .clusterVariable("CREATE"), .clusterVariable("UPDATE"),
+        .clusterVariable("DELETE"),
     ]
 
     private static let grants: [(role: String, permissions: [Permission])] = [
@@ -109,7 +111,8 @@ package enum ReadyRoles {
             "operator",
             reading + running + [
                 .modifyInstance, .suspendInstance, .deleteInstance, .createBatch, .updateBatch, .updateSystem,
-                Permission("BACKUP", "CREATE"), Permission("BACKUP", "READ"),
+                Permission("BACKUP", "CREATE"), Permission("BACKUP", "READ"), .globalListener("CREATE"),
+                .globalListener("UPDATE"), .globalListener("DELETE"),
             ]
         ),
         ("developer", reading + running + [.deploy, .deleteProcess, .deleteResource]),

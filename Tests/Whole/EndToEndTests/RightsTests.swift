@@ -50,6 +50,23 @@ import Testing
         }
     }
 
+    @Test func `a tenant sees the cluster's variables, and changes only its own`() async throws {
+        try await TestServer.withLogin(["--multi-tenancy"]) { root in
+            try await root.client("tenants", "create", "north")
+            let user = try await root.user("north", in: "tenants/north", "roles/operator")
+            let (global, body) = ("/v2/cluster-variables/global", #"{"name":"host","value":1}"#)
+            try await root.call("POST", global, body)
+
+            try await user.call("POST", "/v2/cluster-variables/tenants/north", body)
+
+            #expect(try await user.search("cluster-variables").map { $0.text("scope") } == ["GLOBAL", "TENANT"])
+            #expect(try await user.status("PUT", "\(global)/host", #"{"value":2}"#) == 403)
+            #expect(try await user.status("POST", "/v2/cluster-variables/tenants/south", body) == 403)
+            let listener = #"{"id":"a","type":"a","eventTypes":["all"]}"#
+            #expect(try await user.status("POST", "/v2/global-task-listeners", listener) == 403)
+        }
+    }
+
     @Test func `a token cannot make another, and an idempotency key is its sender's alone`() async throws {
         try await TestServer.withLogin { root in
             try await root.client("deploy", Locations.example("one-task"))

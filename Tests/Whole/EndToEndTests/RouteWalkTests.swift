@@ -37,9 +37,12 @@ import Testing
         try "a note".write(toFile: file, atomically: true, encoding: .utf8)
         try await root.client("deploy", Locations.model("guarded"), file, "--tenant", tenant)
         var keys = [
-            "nodeId": "1", "id": "root", "member": "root", "tokenId": String(root.token.split(separator: "_")[1]),
+            "nodeId": "1", "tenantId": tenant.replacing("<default>", with: "%3Cdefault%3E"), "name": "host",
+            "id": "root", "member": "root", "tokenId": String(root.token.split(separator: "_")[1]),
         ]
         _ = try await root.start("guarded", tenant: tenant)
+        let variables = "/v2/cluster-variables/tenants/\(keys["tenantId"] ?? "")"
+        try await root.call("POST", variables, #"{"name":"host","value":"s3cr3t"}"#)
         try await root.call("POST", "/v2/process-instances/resumption", #"{"filter":{}}"#)
         for (name, collection) in [
             ("processInstanceKey", "process-instances"), ("processDefinitionKey", "process-definitions"),

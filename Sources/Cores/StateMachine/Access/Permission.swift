@@ -17,6 +17,13 @@ package struct Permission: Hashable, Sendable, CustomStringConvertible {
     /// Granted by the property of a task that has to name the user: `assignee`, `candidateUsers` or `candidateGroups`.
     package static func userTask(_ name: String) -> Permission { Permission("USER_TASK", name) }
 
+    /// Granted by name: `CREATE`, `READ`, `UPDATE` or `DELETE`.
+    package static func clusterVariable(_ verb: String) -> Permission { Permission("CLUSTER_VARIABLE", verb) }
+    /// Granted by id, with the same verbs.
+    package static func globalListener(_ verb: String) -> Permission {
+        Permission("GLOBAL_LISTENER", verb + "_TASK_LISTENER")
+    }
+
     package static let readDefinition = process("READ_PROCESS_DEFINITION")
     package static let createInstance = process("CREATE_PROCESS_INSTANCE")
     package static let readInstance = process("READ_PROCESS_INSTANCE")

@@ -53,7 +53,7 @@ struct AuditedRoute: Sendable {
         let isRemoval = route.method == .DELETE
         if isRead {
             self.template.operationType = "UNKNOWN"
-        } else if self.parameters.count == 2 {
+        } else if self.parameters.count == 2, entityType != nil {
             self.template.operationType = isRemoval ? "UNASSIGN" : "ASSIGN"
         } else {
             let plain = isRemoval ? "DELETE" : route.method == .POST && path.count == 1 ? "CREATE" : "UPDATE"

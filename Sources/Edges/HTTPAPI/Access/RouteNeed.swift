@@ -54,7 +54,7 @@ extension Route {
     /// Routes are named by method and pattern. In a pattern, `~` stands for `/thalweg/v1`, and one without a slash
     /// before it is below `/v2`.
     private static let needs = Dictionary(
-        uniqueKeysWithValues: (reads + commands + operations).flatMap { need, names in
+        uniqueKeysWithValues: (reads + commands + settings + operations).flatMap { need, names in
             names.map { name in
                 let parts = name.split(separator: " ")
                 let root = parts[1].first == "/" ? "" : parts[1].first == "~" ? "/thalweg/v1" : "/v2/"
@@ -140,6 +140,25 @@ extension Route {
             ["POST \(batch)/suspension", "POST \(batch)/resumption", "POST \(batch)/cancellation"]
         ),
     ]
+
+    private static let settings: [(RouteNeed, [String])] =
+        [
+            (.login, ["POST cluster-variables/search", "POST global-task-listeners/search"]),
+            (.cluster(.readSystem), ["GET ~/engine-options"]), (.cluster(.updateSystem), ["PUT ~/engine-options"]),
+        ]
+        + collection("cluster-variables/global", "{name}", Permission.clusterVariable)
+        + collection("cluster-variables/tenants/{tenantId}", "{name}", Permission.clusterVariable)
+        + collection("global-task-listeners", "{id}", Permission.globalListener)
+
+    private static func collection(_ path: String, _ item: String, _ permission: (String) -> Permission) -> [(
+        RouteNeed, [String]
+    )] {
+        [
+            (.oneOf([permission("CREATE")]), ["POST \(path)"]), (.oneOf([permission("READ")]), ["GET \(path)/\(item)"]),
+            (.oneOf([permission("UPDATE")]), ["PUT \(path)/\(item)"]),
+            (.oneOf([permission("DELETE")]), ["DELETE \(path)/\(item)"]),
+        ]
+    }
 
     private static let operations: [(RouteNeed, [String])] = [
         (

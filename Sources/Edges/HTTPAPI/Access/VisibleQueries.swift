@@ -76,6 +76,10 @@ struct VisibleQueries: QueryGateway {
             let request = SearchRequest(view: .batchOperation, limit: 10_000)
             let own = try await self.search(request, consistency: consistency).rows.map { $0.values[0] }
             return [own.isEmpty ? Self.nothing : .compare(field: view.position("batchOperationKey"), .in, values: own)]
+        case .clusterVariable:
+            let isGlobal = SearchFilter.compare(field: view.position("tenantId"), .exists, values: [.integer(0)])
+            return [.any([isGlobal] + Self.oneOf(self.access.tenants, "tenantId", view).filter { $0 != Self.nothing })]
+        case .globalListener, .engineOptions: return self.access.belongs(to: defaultTenantID) ? [] : [Self.nothing]
         case .auditLog where !self.access.isConfined: return []
         default:
             guard view.fields.contains(where: { $0.name == "tenantId" }) else { return [Self.nothing] }
@@ -91,6 +95,9 @@ struct VisibleQueries: QueryGateway {
         case .file: return Self.oneOf(self.access.resources(.readResource), "resourceId", view)
         case .auditLog: return Self.oneOf(self.access.resources(.readAudit), "category", view)
         case .batchOperation, .batchItem: return self.access.allows(.readBatch) ? [] : [Self.nothing]
+        case .clusterVariable: return Self.oneOf(self.access.resources(.clusterVariable("READ")), "name", view)
+        case .globalListener: return Self.oneOf(self.access.resources(.globalListener("READ")), "id", view)
+        case .engineOptions: return self.access.allows(.readSystem) ? [] : [Self.nothing]
         case .userTask: return self.tasks()
         case .processInstance, .elementInstance, .job, .incident, .variable, .timer, .messageSubscription,
             .correlatedSubscription, .signalSubscription, .conditionSubscription:

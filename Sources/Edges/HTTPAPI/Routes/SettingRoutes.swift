@@ -52,8 +52,8 @@ enum SettingRoutes {
 
     /// The tenant in the path; nil for the whole cluster.
     private static func tenantID(_ call: Call) throws(Problem) -> String? {
-        guard try call.segment(2) == "tenants" else { return nil }
-        return try RequestObject.checkedTenantID(try call.segment(3))
+        let segments = call.segments
+        return segments[2] == "tenants" ? try RequestObject.checkedTenantID(segments[3]) : nil
     }
 
     private static func variable(_ call: Call) async throws -> Response {
@@ -159,7 +159,7 @@ enum SettingRoutes {
 
     private static let nameLimit = 256
 
-    private static func nameInPath(_ call: Call) throws(Problem) -> String { try checked(try call.decodedParameter()) }
+    private static func nameInPath(_ call: Call) throws(Problem) -> String { try checked(call.segments.last ?? "") }
 
     /// `^[a-zA-Z0-9_~@.+-]{1,256}$`
     private static func checked(_ name: String) throws(Problem) -> String {

@@ -73,25 +73,6 @@ struct Call: Sendable {
         return Key(rawValue: number)
     }
 
-    /// A segment of the path, counted from 0, with its percent escapes undone (RFC 3986, section 2.1).
-    func segment(_ position: Int) throws(Problem) -> String {
-        try Self.decoded(self.request.target.path.split(separator: "/").dropFirst(position).first ?? "")
-    }
-
-    func decodedParameter() throws(Problem) -> String { try Self.decoded(self.parameter) }
-
-    private static func decoded(_ text: Substring) throws(Problem) -> String {
-        let parts = text.utf8.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false)
-        var bytes = Array(parts[0])
-        for part in parts.dropFirst() {
-            guard part.count >= 2, let byte = UInt8(String(decoding: part.prefix(2), as: UTF8.self), radix: 16) else {
-                throw .invalid("Expected two hexadecimal digits after each '%', but got \(Problem.quoted(text))")
-            }
-            bytes += [byte] + part.dropFirst(2)
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
     /// The value of a boolean query parameter.
     func flag(_ name: String, default standard: Bool) throws(Problem) -> Bool {
         switch self.queryValue(name) {

@@ -69,6 +69,24 @@ extension Command.LiftQuarantine {
     }
 }
 
+extension Command.ChangeSetting {
+    /// What holds for all tenants needs membership in the default one.
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        let verb = action == .create ? "CREATE" : action == .update ? "UPDATE" : "DELETE"
+        switch setting {
+        case .variable(let variable):
+            try access.require(tenant: variable.tenantID ?? defaultTenantID)
+            try access.require(.clusterVariable(verb), on: variable.name)
+        case .listener(let listener):
+            try access.require(tenant: defaultTenantID)
+            try access.require(.globalListener(verb), on: listener.listenerID)
+        case .options:
+            try access.require(tenant: defaultTenantID)
+            try access.require(.updateSystem)
+        }
+    }
+}
+
 // MARK: Instances
 
 extension Command.CancelInstance {
