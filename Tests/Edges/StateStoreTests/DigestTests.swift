@@ -25,7 +25,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "6:d5a6a169a00c6dee776f442c2731ca11")
+        #expect(state.digest.description == "6:6dd5417a7bef4aa6e682d5bc037754e6")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {

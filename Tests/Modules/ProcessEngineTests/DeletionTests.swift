@@ -1,3 +1,4 @@
+import Identifiers
 import ProcessEngine
 import StateStore
 import Testing

@@ -40,7 +40,7 @@ import Testing
     @Test func `a whole feature is in the files that are quoted for it, and in no other`() throws {
         let quoted = try Self.quotedFiles(in: 0, below: "## A whole feature")
 
-        #expect(quoted.count == 21)
+        #expect(quoted.count == 22)
         #expect(try Self.files(naming: Self.names) == quoted)
     }
 }
