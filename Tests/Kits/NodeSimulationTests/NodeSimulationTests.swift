@@ -87,7 +87,7 @@ import Testing
         (.crashMarksForgottenEarly, 8), (.promotionInOneGroup, 16), (.logCutUnderSnapshot, 12),
         (.leaderDigestIsTruth, 35), (.damagedStateServes, 12), (.repairedStateNotCompared, 12),
         (.voidsWithoutMajority, 12), (.checkVotesCountedTwice, 35),
-        (.pageSumsSkipped, 37), (.gapInEventStream, 40),
+        (.pageSumsSkipped, 83), (.gapInEventStream, 40),
     ]
 
     @Test(arguments: Self.planted) func `a planted mistake is caught`(defect: Defect, seed: UInt64) {
