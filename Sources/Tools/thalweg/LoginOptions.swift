@@ -18,6 +18,9 @@ struct LoginOptions: ParsableArguments {
     @Flag(help: "Refuse all requests while this node is cut off from the majority and could miss a revocation.")
     var authStrict = false
 
+    @Option(help: ArgumentHelp("Requests a second that one user may send to this node.", valueName: "count"))
+    var userRateLimit: Int64?
+
     @Option(help: ArgumentHelp("Also accept tokens of this OpenID Connect issuer.", valueName: "url"))
     var oidcIssuer: String?
 
@@ -39,6 +42,9 @@ struct LoginOptions: ParsableArguments {
     func validate() throws {
         guard auth || !multiTenancy && !authStrict && oidcIssuer == nil else {
             throw ValidationError("Expected --auth beside --multi-tenancy, --auth-strict and --oidc-issuer.")
+        }
+        if let userRateLimit, !auth || userRateLimit < 1 {
+            throw ValidationError("Expected --auth and a count of at least 1 with --user-rate-limit.")
         }
         guard let oidcIssuer, oidcAudience != nil else {
             guard [oidcIssuer, oidcAudience, oidcKeys, oidcClientIdClaim, oidcGroupsClaim].allSatisfy({ $0 == nil })
@@ -66,7 +72,7 @@ struct LoginOptions: ParsableArguments {
             return nil
         }
         var settings = Gatekeeper.Settings()
-        (settings.hasTenants, settings.isStrict) = (multiTenancy, authStrict)
+        (settings.hasTenants, settings.isStrict, settings.userRate) = (multiTenancy, authStrict, userRateLimit)
         settings.setupToken = isLocal ? nil : SecretHash.randomText(bytes: 32)
         settings.provider = provider.map { IdentityProvider($0, logger: logger) }
         let gate = Gatekeeper(settings, identities: node.identities, commands: node.commands, logger: logger)

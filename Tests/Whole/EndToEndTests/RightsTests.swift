@@ -153,6 +153,20 @@ import Testing
         }
     }
 
+    @Test func `a user over the rate limit is refused, and another is served`() async throws {
+        try await TestServer.withLogin { root in
+            let ada = try await root.user("ada", in: "roles/reader")
+            try await root.server.stop()
+            try await root.server.start(["--auth", "--user-rate-limit", "1"])
+
+            _ = try await eventually("a request over the limit") {
+                try await ada.status("GET", "/v2/topology") == 429 ? true : nil
+            }
+
+            #expect(try await root.status("GET", "/v2/topology") == 200)
+        }
+    }
+
     @Test func `the audit log says who did what, counts refusals, and can be verified`() async throws {
         try await TestServer.withLogin { root in
             let server = root.server

@@ -18,6 +18,8 @@ package final class Gatekeeper: Sendable {
         /// What whoever creates the first administrator has to show; nil where only this machine can reach the server.
         package var setupToken: String?
         package var provider: IdentityProvider?
+        /// How many requests a second this node serves for one user or client; nil for no limit.
+        package var userRate: Int64?
 
         package init() {}
     }
@@ -33,7 +35,8 @@ package final class Gatekeeper: Sendable {
     private let identities: any IdentityGateway
     /// What has been worked out from one book.
     private let principals = Mutex<(book: IdentityBook, byName: [String: Principal])>((.empty, [:]))
-    private let quotas = Mutex<[String: (rate: Int64, allowance: Allowance)]>([:])
+    private let tenantRates = RateLimiter()
+    private let userRates = RateLimiter()
 
     package init(_ settings: Settings, identities: any IdentityGateway, commands: any CommandGateway, logger: Logger) {
         self.settings = settings
@@ -184,19 +187,15 @@ package final class Gatekeeper: Sendable {
         return await self.stillAdmits(caller) ? value : nil
     }
 
-    /// A request counts against every tenant that its sender belongs to.
+    /// A request counts against its sender, and then against every tenant that they belong to: so one user's excess
+    /// does not use up the quota of the others.
     private func charge(_ principal: Principal) throws(Problem) {
-        for (tenant, rate) in principal.quotas {
-            let isAllowed = self.quotas.withLock { quotas in
-                let now = ContinuousClock.now
-                if quotas[tenant]?.rate != rate {
-                    quotas[tenant] = (rate, Allowance(burst: Double(rate), perSecond: Double(rate), at: now))
-                }
-                return quotas[tenant]?.allowance.take(at: now) ?? true
-            }
-            guard isAllowed else {
-                throw .tooMany("Expected at most \(rate) requests a second from tenant '\(tenant)', but got more")
-            }
+        let subject = principal.access.subject
+        if let rate = self.settings.userRate, !self.userRates.admits(subject, rate: rate) {
+            throw .tooMany("Expected at most \(rate) requests a second from '\(subject)', but got more")
+        }
+        for (tenant, rate) in principal.quotas where !self.tenantRates.admits(tenant, rate: rate) {
+            throw .tooMany("Expected at most \(rate) requests a second from tenant '\(tenant)', but got more")
         }
     }
 }

@@ -85,7 +85,7 @@ final class ServerProcess {
 
     /// The port of the first URL in a text.
     static func port(in text: String) -> UInt16? {
-        guard let scheme = text.firstRange(of: "http://") else { return nil }
+        guard let scheme = text.firstRange(of: "http://") ?? text.firstRange(of: "https://") else { return nil }
         let authority = text[scheme.upperBound...].prefix { !$0.isWhitespace && $0 != "/" }
         guard let colon = authority.lastIndex(of: ":") else { return nil }
         return UInt16(authority[authority.index(after: colon)...])

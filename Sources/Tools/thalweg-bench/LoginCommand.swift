@@ -1,0 +1,47 @@
+import ArgumentParser
+import ProcessKit
+
+/// What TLS and login cost, and what strangers and other tenants can do to a client.
+struct LoginCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "login",
+        abstract: "What TLS and login cost; a client beside wrong logins and beside a noisy tenant.",
+        discussion: """
+            It needs h2load (Debian: nghttp2-client).
+
+            EXAMPLES
+              thalweg-bench login --json result.json
+              thalweg-bench login --quick
+            """
+    )
+
+    @OptionGroup var options: BenchOptions
+
+    @Option(help: "Seconds of each load.")
+    var seconds = 10
+
+    @Option(help: "Rounds of which the median is taken.")
+    var turns = 3
+
+    func validate() throws {
+        guard (1...3_600).contains(self.seconds), (1...100).contains(self.turns) else {
+            throw ValidationError("Expected 1 to 3,600 seconds and 1 to 100 turns")
+        }
+    }
+
+    func run() throws {
+        try self.options.report { report, folder, launcher in
+            guard SystemText.tool("h2load") != nil else {
+                return report.omit("login", "h2load is not installed (Debian: nghttp2-client)")
+            }
+            let measurement = LoginMeasurement(
+                launcher: launcher,
+                folder: folder,
+                modelPath: self.options.model,
+                clients: self.options.clients,
+                seconds: self.options.scaled(self.seconds)
+            )
+            try measurement.run(rounds: self.options.quick ? 1 : self.turns, &report)
+        }
+    }
+}

@@ -1,0 +1,142 @@
+import ProcessKit
+
+/// Creations of instances on a plain server and on one with TLS, login and tenants; on the latter also beside
+/// unwelcome requests.
+struct LoginMeasurement {
+    /// What one round came to, in answers a second.
+    private struct Round {
+        var plain = 0.0
+        var guarded = 0.0
+        var besideGuesses = 0.0
+        var guesses = 0.0
+        var besideTenant = 0.0
+        var tenantServed = 0.0
+    }
+
+    private static let password = "a password for measuring"
+    /// `root:wrong` in Base64.
+    private static let guess = "Basic cm9vdDp3cm9uZw=="
+    /// 100,000 a minute.
+    private static let unwelcomeRate = 1_667
+    private static let quota = 100
+
+    let launcher: ServerLauncher
+    let folder: TemporaryFolder
+    let modelPath: String
+    let clients: Int
+    let seconds: Int
+
+    func run(rounds count: Int, _ report: inout Report) throws {
+        let (authority, server) = (self.folder.newPath("ca"), self.folder.newPath("server"))
+        try self.thalweg(["certs", "create-ca", "--out", authority])
+        try self.thalweg(
+            ["certs", "create-node", "--ca", authority, "--node", "1", "--host", "127.0.0.1", "--out", server]
+        )
+        let rounds = try (1...count).map { number in
+            Progress.line("round \(number) of \(count)")
+            return try self.round(authority: authority + "/ca.pem", certificate: server + "/node")
+        }
+        func add(_ id: String, _ title: String, _ unit: Unit, atLeast aim: Double? = nil, _ value: (Round) -> Double) {
+            var measurement = Measurement(id: "login." + id, title: title, medianOf: rounds.map(value), unit: unit)
+            measurement.aim = aim.map { Aim(direction: .atLeast, limit: $0) }
+            report.add(measurement)
+        }
+        add("plain", "created without TLS and login", .perSecond) { $0.plain }
+        add("ratio", "with TLS and a token, against that", .ratio, atLeast: 0.8) { $0.guarded / $0.plain }
+        add("guesses", "wrong logins refused", .perSecond) { $0.guesses }
+        add("guesses.ratio", "created beside them, against alone", .ratio) { $0.besideGuesses / $0.guarded }
+        add("tenant", "created by a tenant over its quota of \(Self.quota)", .perSecond) { $0.tenantServed }
+        add("tenant.ratio", "created beside it, against alone", .ratio) { $0.besideTenant / $0.guarded }
+    }
+
+    /// Every load gets a new server: one that has more instances already would be slower.
+    private func round(authority: String, certificate: String) throws -> Round {
+        var round = Round()
+        let plain = try self.launcher.start(data: self.folder.newPath("data"))
+        let url = "http://127.0.0.1:\(plain.port)"
+        try self.thalweg(["deploy", self.modelPath, "--url", url])
+        round.plain = try self.load(url, tenant: "<default>", nil).successRate()
+        plain.stop()
+
+        try self.withTenants(authority, certificate) { url, quiet, _ in
+            round.guarded = try self.load(url, tenant: "quiet", quiet).successRate()
+        }
+        try self.withTenants(authority, certificate) { url, quiet, _ in
+            let guesses = try self.load(url, tenant: "quiet", Self.guess, rate: Self.unwelcomeRate)
+            round.besideGuesses = try self.load(url, tenant: "quiet", quiet).successRate()
+            let answers = try guesses.answers()
+            guard answers.successes + answers.serverErrors == 0 else {
+                throw BenchError("Expected all wrong logins to be refused, but got \(answers)")
+            }
+            round.guesses = Double(answers.refusals) / Double(self.seconds)
+        }
+        try self.withTenants(authority, certificate) { url, quiet, noisy in
+            let flood = try self.load(url, tenant: "noisy", noisy, rate: Self.unwelcomeRate)
+            round.besideTenant = try self.load(url, tenant: "quiet", quiet).successRate()
+            round.tenantServed = Double(try flood.answers().successes) / Double(self.seconds)
+        }
+        return round
+    }
+
+    private func load(_ url: String, tenant: String, _ authorization: String?, rate: Int? = nil) throws
+        -> RepeatedRequest
+    {
+        let processID = try Model(path: self.modelPath).processID
+        return try RepeatedRequest(
+            url: url,
+            body: #"{"processDefinitionId":"\#(processID)","tenantId":"\#(tenant)"}"#,
+            authorization: authorization,
+            clients: self.clients,
+            rate: rate,
+            seconds: self.seconds,
+            self.folder
+        )
+    }
+
+    /// Runs `body` with the address of a new server and the credentials of a developer in each of two tenants.
+    private func withTenants(
+        _ authority: String,
+        _ certificate: String,
+        _ body: (_ url: String, _ quiet: String, _ noisy: String) throws -> Void
+    ) throws {
+        let tls = ["--tls-cert", certificate + ".pem", "--tls-key", certificate + ".key"]
+        let data = self.folder.newPath("data")
+        let server = try self.launcher.start(data: data, arguments: tls + ["--auth", "--multi-tenancy"])
+        defer { server.stop() }
+        let url = "https://127.0.0.1:\(server.port)"
+        var root = ["THALWEG_URL": url, "THALWEG_CA_FILE": authority]
+        try self.thalweg(["admin", "init", "root"], root)
+        (root["THALWEG_USER"], root["THALWEG_PASSWORD"]) = ("root", Self.password)
+        let credentials = try ["quiet", "noisy"].map { name in
+            try self.thalweg(["tenants", "create", name], root)
+            try self.thalweg(["users", "create", name, "--no-password", "--role", "developer"], root)
+            try self.thalweg(["tenants", "add", name, "--user", name], root)
+            try self.thalweg(["deploy", self.modelPath, "--tenant", name], root)
+            let token = try self.thalweg(["tokens", "create", "--user", name], root)
+            return "Bearer " + token.prefix { !$0.isWhitespace }
+        }
+        try self.thalweg(["tenants", "quota", "noisy", "--requests-per-second", "\(Self.quota)"], root)
+        try body(url, credentials[0], credentials[1])
+    }
+
+    /// Runs a command, with the password as its standard input.
+    ///
+    /// - Returns: its standard output.
+    @discardableResult
+    private func thalweg(_ arguments: [String], _ environment: [String: String] = [:]) throws -> String {
+        let (input, output) = (self.folder.newPath("input"), self.folder.newPath("output"))
+        try Files.write(Array((Self.password + "\n").utf8), to: input)
+        let process = try ChildProcess(
+            [self.launcher.executable] + arguments,
+            input: .file(input),
+            output: .file(output),
+            errors: output + ".errors",
+            environment: environment
+        )
+        guard try process.wait(seconds: 60) == 0 else {
+            let errors = Files.text(output + ".errors") ?? ""
+            throw BenchError("Expected 'thalweg \(arguments.joined(separator: " "))' to work, but got: \(errors)")
+        }
+        return Files.text(output) ?? ""
+    }
+}
