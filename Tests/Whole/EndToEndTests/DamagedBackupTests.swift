@@ -34,9 +34,10 @@ import Testing
             try await server.start(server.backupOptions() + ["--groups", "2"])
             try await server.deploy(Locations.example("message"))
             let backup = try await server.backUp()
-            try await server.createWaiters(0..<6)
-            // Searches for variables wait for a save, whose digest is archived.
+            try await server.createWaiters(0..<5)
+            // Searches for variables wait for a save. Its digest is archived with the next entries, not before.
             _ = try await server.search("variables", "{}")
+            try await server.createWaiters(5..<6)
             try await server.untilArchived()
             try await server.stop()
             try await body(server, backup)
