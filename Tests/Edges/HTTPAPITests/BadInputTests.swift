@@ -155,13 +155,8 @@ private let inputs: [BadInput] = [
     BadInput("POST", "/v2/signals/broadcast", "{}", "signalName"),
     BadInput("POST", "/v2/element-instances/ad-hoc-activities/1/activation", "{}", "'elements', but got none"),
     BadInput("POST", "/v2/conditionals/evaluation", #"{"processDefinitionKey":"x"}"#, "for 'processDefinitionKey'"),
-    BadInput(
-        "PUT",
-        "/v2/cluster-variables/global/ann",
-        "{}",
-        "is not supported by this version of Thalweg",
-        status: 501
-    ),
+    BadInput("PUT", "/v2/cluster-variables/global/ann", "{}", "'value', but got none"),
+    BadInput("PATCH", "/v2/mode", "{}", "is not supported by this version of Thalweg", status: 501),
     BadInput("GET", "/v2/nothing", nil, "Expected a path of this API", status: 404),
     BadInput("GET", "/v2/", nil, "Expected a path of this API", status: 404),
     BadInput("GET", "/v2/jobs/", nil, "Expected a path of this API", status: 404),
