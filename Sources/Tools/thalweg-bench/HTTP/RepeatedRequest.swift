@@ -35,14 +35,19 @@ struct RepeatedRequest {
     ) throws {
         let bodyPath = folder.newPath("body")
         try Files.write(Array(body.utf8), to: bodyPath)
-        var arguments = ["h2load", "--h1", "-c", "\(clients)", "-D", "\(seconds)", "-d", bodyPath]
+        var arguments = ["h2load", "--h1", "-c", "\(clients)", "-d", bodyPath]
         arguments += ["-H", "content-type: application/json"]
         if let authorization { arguments += ["-H", "authorization: \(authorization)"] }
-        if let rate { arguments += ["--rps", "\(Double(rate) / Double(clients))"] }
+        // With both a rate and a duration, h2load 1.52 may never end.
+        arguments +=
+            rate.map { ["--rps", "\(Double($0) / Double(clients))", "-n", "\($0 * seconds)"] } ?? ["-D", "\(seconds)"]
         self.output = folder.newPath("h2load")
         self.seconds = seconds
         self.process = try ChildProcess(arguments + [url + "/v2/process-instances"], errors: self.output)
     }
+
+    /// Since the load began. One with a rate takes longer than planned if the server falls behind.
+    var elapsedSeconds: Double { (monotonicNanoseconds() - UInt64(self.process.startTime)).seconds }
 
     /// Waits for the end of the load.
     func answers() throws -> Answers {

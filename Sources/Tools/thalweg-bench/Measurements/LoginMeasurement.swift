@@ -68,12 +68,12 @@ struct LoginMeasurement {
             guard answers.successes + answers.serverErrors == 0 else {
                 throw BenchError("Expected all wrong logins to be refused, but got \(answers)")
             }
-            round.guesses = Double(answers.refusals) / Double(self.seconds)
+            round.guesses = Double(answers.refusals) / guesses.elapsedSeconds
         }
         try self.withTenants(authority, certificate) { url, quiet, noisy in
             let flood = try self.load(url, tenant: "noisy", noisy, rate: Self.unwelcomeRate)
             round.besideTenant = try self.load(url, tenant: "quiet", quiet).successRate()
-            round.tenantServed = Double(try flood.answers().successes) / Double(self.seconds)
+            round.tenantServed = Double(try flood.answers().successes) / flood.elapsedSeconds
         }
         return round
     }
