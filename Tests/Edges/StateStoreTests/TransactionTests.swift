@@ -223,6 +223,8 @@ import Testing
     @Test func `without checkpoints by the driver the write-ahead log stays bounded`() throws {
         try withFolder { folder in
             let state = try SQLiteState(folder: folder, options: StateOptions(checkpointBytes: 64 << 10))
+            // Creating the tables is one transaction, which grows with the schema.
+            try state.checkpointIfNeeded()
             var largest = 0
             for index in 1...200 as ClosedRange<UInt64> {
                 try state.begin()
