@@ -74,7 +74,9 @@ import Testing
 
     /// The control: whoever has the right gets from the same requests what an administrator gets.
     private static func expectSameReads(_ keys: [String: String], as user: Account, and root: Account) async throws {
-        let words = ["process-", "element-", "jobs", "incidents", "/variables", "user-tasks", "subscriptions", "timers"]
+        let words = [
+            "process-", "element-", "jobs", "incidents", "/variables", "user-tasks", "subscriptions", "timers",
+        ]
         var found = 0
         for route in Self.guarded where route.need == .login && words.contains(where: route.pattern.contains) {
             let (reply, full) = (try await Self.ask(route, keys, as: user), try await Self.ask(route, keys, as: root))
