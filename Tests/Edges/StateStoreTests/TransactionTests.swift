@@ -223,14 +223,13 @@ import Testing
     @Test func `without checkpoints by the driver the write-ahead log stays bounded`() throws {
         try withFolder { folder in
             let state = try SQLiteState(folder: folder, options: StateOptions(checkpointBytes: 64 << 10))
-            // Creating the tables is one transaction, which grows with the schema.
-            try state.checkpointIfNeeded()
             var largest = 0
             for index in 1...200 as ClosedRange<UInt64> {
                 try state.begin()
                 try state.insert(Sample.variable(Int64(index), instance: 1, name: "variable-\(index)"))
                 try state.commit(Sample.position(index))
-                largest = max(largest, state.walBytes)
+                // At first the log holds the creation of all tables, which grows with the schema.
+                if index > 5 { largest = max(largest, state.walBytes) }
             }
 
             #expect(largest < 512 << 10)
