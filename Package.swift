@@ -42,6 +42,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
         .package(url: "https://github.com/apple/swift-protobuf", exact: "1.39.0"),
         .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
@@ -257,6 +258,8 @@ let package = Package(
                 "Alarms", "Authentication", "Comparison", "Console", "Gateway", "Health", "Identifiers", "Identity",
                 "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore,
                 nioHTTP1, nioPosix, nioSSL,
+                .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+                .product(name: "NIOTLS", package: "swift-nio"),
             ],
             path: "Sources/Edges/HTTPAPI",
             swiftSettings: settings

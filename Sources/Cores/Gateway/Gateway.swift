@@ -53,11 +53,17 @@ package protocol QueryGateway: Sendable {
     func row(_ view: View, key: Key, beside: Key, consistency: ReadConsistency) async throws -> ViewRow?
     /// The resource a definition was deployed with.
     func definitionXML(_ key: Key, consistency: ReadConsistency) async throws -> [UInt8]?
+    /// What a tenant keeps in all groups, after everything that was answered. It reads all of that: ask rarely.
+    func usage(of tenantID: String) async throws -> TenantUsage
 }
 
 extension QueryGateway {
     package func row(_ view: View, key: Key, beside: Key, consistency: ReadConsistency) async throws -> ViewRow? {
         try await row(view, key: key, consistency: consistency)
+    }
+
+    package func usage(of tenantID: String) async throws -> TenantUsage {
+        throw QueryError(.unavailable, "what tenants keep cannot be measured here")
     }
 }
 

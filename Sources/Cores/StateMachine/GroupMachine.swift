@@ -87,6 +87,7 @@ package final class GroupMachine {
             }
             if !quarantined.isEmpty { try refuseQuarantined(request.command) }
             transaction.subject = request.command.requester.subject
+            transaction.access = request.command.requester.access
             transaction.request = request.id
             answer = try request.command.content.execute(in: transaction, as: request.id)
             if request.id.lane != .local, let receipt = transaction.receipt ?? answer?.receipt {
@@ -162,6 +163,7 @@ package final class GroupMachine {
         }
         let transaction = transaction(on: state, now: now, keyCounter: 0)
         transaction.request = request.id
+        transaction.access = request.command.requester.access
         return try request.command.content.repetition(known.receipt, in: transaction)
     }
 

@@ -23,6 +23,8 @@ package final class Transaction {
     package var allowances: [WorkAllowance] = []
     /// Who asked for it, where that is known.
     package var subject: String?
+    /// What they may do; nil where nothing is checked. For commands whose effect depends on it.
+    package var access: Access?
     /// The request that is executed or repeated; nil for what happens by itself.
     package var request: RequestID?
     /// What is kept of the request, where its answer does not say it: because that comes later, or by itself.

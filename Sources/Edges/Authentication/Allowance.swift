@@ -1,7 +1,7 @@
 /// How often something may still be done: a token bucket.
 package struct Allowance: Sendable {
     private let burst: Double
-    private let perSecond: Double
+    let perSecond: Double
     private var left: Double
     private var last: ContinuousClock.Instant
 
@@ -31,4 +31,14 @@ package struct Allowance: Sendable {
     }
 
     package mutating func giveBack() { left = min(burst, left + 1) }
+}
+
+extension Dictionary where Value == Allowance {
+    /// Removes those of which nothing is used: they are the same as none.
+    mutating func sweep(at now: ContinuousClock.Instant) {
+        self = filter { entry in
+            var allowance = entry.value
+            return allowance.used(at: now) > 0
+        }
+    }
 }

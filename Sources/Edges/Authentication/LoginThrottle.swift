@@ -51,10 +51,7 @@ struct LoginThrottle {
         guard sources.count >= Self.tableLimit, sources[source] == nil else { return source }
         if lastSweep.map({ now - $0 > .seconds(1) }) ?? true {
             lastSweep = now
-            sources = sources.filter { entry in
-                var allowance = entry.value
-                return allowance.used(at: now) > 0
-            }
+            sources.sweep(at: now)
         }
         return sources.count < Self.tableLimit ? source : ""
     }

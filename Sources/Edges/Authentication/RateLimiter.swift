@@ -3,7 +3,7 @@ import Synchronization
 /// A token bucket for each name. It holds one second's worth of requests.
 package final class RateLimiter: Sendable {
     private struct State {
-        var buckets: [String: (rate: Int64, allowance: Allowance)] = [:]
+        var buckets: [String: Allowance] = [:]
         var sweepAt = RateLimiter.smallestSweep
     }
 
@@ -23,17 +23,14 @@ package final class RateLimiter: Sendable {
     package func admits(_ name: String, rate: Int64, at now: ContinuousClock.Instant = .now) -> Bool {
         state.withLock { state in
             if state.buckets.count >= state.sweepAt {
-                // A full bucket is the same as none, and an identity provider can send any number of names.
-                state.buckets = state.buckets.filter { _, bucket in
-                    var allowance = bucket.allowance
-                    return allowance.used(at: now) > 0
-                }
+                // An identity provider can send any number of names, and a network any number of addresses.
+                state.buckets.sweep(at: now)
                 state.sweepAt = max(Self.smallestSweep, 2 * state.buckets.count)
             }
-            if state.buckets[name]?.rate != rate {
-                state.buckets[name] = (rate, Allowance(burst: Double(rate), perSecond: Double(rate), at: now))
+            if state.buckets[name]?.perSecond != Double(rate) {
+                state.buckets[name] = Allowance(burst: Double(rate), perSecond: Double(rate), at: now)
             }
-            return state.buckets[name]?.allowance.take(at: now) ?? true
+            return state.buckets[name]?.take(at: now) ?? true
         }
     }
 }

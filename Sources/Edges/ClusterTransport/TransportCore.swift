@@ -165,9 +165,10 @@ final class TransportCore {
     func checkDirectory(_ directory: String, of node: NodeID) throws(Refusal) {
         let peer = self.peer(node)
         if let known = self.configuration.directories?.directory(of: node) ?? peer.directoryID, known != directory {
+            // The refused one reads this too, and could pass for the other with the whole identifier.
             throw Refusal(
                 .duplicateNode,
-                "Expected node \(node) with the data folder \(Identity.shown(known)), but got one with "
+                "Expected node \(node) with the data folder \(Identity.shown(known, limit: 8))…, but got one with "
                     + "\(Identity.shown(directory)): it was formatted anew, or two nodes have the same identifier; a "
                     + "node that lost its disk must not come back under its old one: run 'thalweg cluster remove "
                     + "\(node)', then let it join as a new node with 'thalweg cluster join'"

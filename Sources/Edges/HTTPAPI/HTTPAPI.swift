@@ -5,7 +5,7 @@ import NIOCore
 import NIOPosix
 package import ServiceLifecycle
 
-/// Camunda 8's REST API, what operators ask of a node, and the console, over HTTP/1.1.
+/// Camunda 8's REST API, what operators ask of a node, and the console, over HTTP/1.1 and HTTP/2.
 package enum HTTPAPI {
     /// Makes the server. It is a `Service`: it runs inside a service group; at a graceful shutdown it stops accepting,
     /// ends long polls and answers what is being worked on.
@@ -45,7 +45,8 @@ package enum HTTPAPI {
             ),
             configuration: ServerConfiguration(
                 address: .hostname(configuration.host, port: configuration.port),
-                availableConnectionsDelegate: MaximumAvailableConnections(limits.connectionCount, logger: logger)
+                // Beyond the seats: those who were cut off take a moment to go.
+                availableConnectionsDelegate: MaximumAvailableConnections(limits.connectionCount + 64, logger: logger)
             ),
             onServerRunning: { channel in
                 await onServerRunning(channel.localAddress?.port ?? configuration.port)
@@ -58,7 +59,7 @@ package enum HTTPAPI {
     /// All operations, each with what it needs.
     static var routes: [Route] {
         let identity = EntityRoutes.routes + AuthorizationRoutes.routes + LoginRoutes.routes + AuditRoutes.routes
-        return identity + Self.otherRoutes.map(\.declared)
+        return (identity + OpenAPIDocument.routes + Self.otherRoutes).map(\.declared)
     }
 
     private static var otherRoutes: [Route] {

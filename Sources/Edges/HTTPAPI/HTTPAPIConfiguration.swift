@@ -12,8 +12,18 @@ package struct HTTPAPIConfiguration: Sendable {
         package var headerBytes = 32 << 10
         /// Number of header fields of a request.
         package var headerCount = 100
-        /// Connections open at once; further ones wait in the backlog.
-        package var connectionCount = 4096
+        /// Connections open at once, each stream of HTTP/2 counting as one more; see `Seats`.
+        package var connectionCount = 16_384
+        /// The same for one address.
+        package var connectionsPerAddress = 4096
+        /// Streams open at once in one connection of HTTP/2.
+        package var streamCount = 100
+        /// Requests a second from one address; nil for no limit.
+        package var addressRate: Int64?
+        /// Bytes of large requests that are being read or worked on, and again of answers; see `BodyRooms`.
+        package var bytesInFlight = 256 << 20
+        /// How long the handshake of TLS may take.
+        package var handshakeTimeout: Duration = .seconds(20)
         /// How long a body may take to arrive.
         package var bodyTimeout: Duration = .seconds(60)
         /// How long a connection may be silent while no request is being worked on.

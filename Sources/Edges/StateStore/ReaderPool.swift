@@ -88,6 +88,13 @@ package final class ReaderPool: Sendable {
         try self.withReader { try $0.definitionXML(key) }
     }
 
+    /// What a tenant keeps in the saved state.
+    /// - Parameter withFiles: whether deployed files count, of which every group has a copy.
+    /// - Throws: as `search`.
+    package func usage(of tenantID: String, withFiles: Bool) throws -> TenantUsage {
+        try self.withReader { try $0.usage(of: tenantID, withFiles: withFiles) }
+    }
+
     /// Entries of the event stream in the order of their indexes, as far as the history has them.
     /// - Parameters:
     ///   - index: of the last entry the caller knows; 0 to begin at the oldest.

@@ -205,14 +205,17 @@ final class SearchDatabase {
     func hasPacks() throws -> Bool { try self.query(PackStorage.probe, []) { try $0.step() } }
 
     /// All fields of the rows with these keys; nil for those that are not here.
-    func rows(_ table: ViewTable, keys: [Int64]) throws -> [ViewRow?] {
+    /// - Parameter check: sees each row as it is read, and ends the reading by throwing.
+    func rows(_ table: ViewTable, keys: [Int64], check: (ViewRow) throws -> Void = { _ in }) throws -> [ViewRow?] {
         try self.query(table.rowQuery, []) { statement in
             let isText = table.view.fields.map { $0.type.isText }
             return try keys.map { key in
                 statement.reset()
                 try statement.bind(1, key)
                 guard try statement.step() else { return nil }
-                return ViewRow(values: isText.indices.map { statement.value(Int32($0), isText: isText[$0]) })
+                let row = ViewRow(values: isText.indices.map { statement.value(Int32($0), isText: isText[$0]) })
+                try check(row)
+                return row
             }
         }
     }

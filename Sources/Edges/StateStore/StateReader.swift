@@ -18,6 +18,8 @@ final class StateReader: @unchecked Sendable {
     static let windowLimit = 10_000
     /// Rows are counted no further.
     static let countLimit = 10_000
+    /// Of the texts in one page.
+    static let pageByteLimit = 128 << 20
 
     /// What is searched of a partition in one go: its rows, or those that are packed.
     struct Source: Hashable {
@@ -265,8 +267,17 @@ final class StateReader: @unchecked Sendable {
                 positions[entry.source].append(position)
             }
         }
+        var bytes = 0
         let read = { (database: SearchDatabase, positions: [Int]) in
-            let found = try database.rows(table, keys: positions.map { entries[$0].key })
+            let found = try database.rows(table, keys: positions.map { entries[$0].key }) { row in
+                for case .text(let text) in row.values { bytes += text.utf8.count }
+                guard bytes > Self.pageByteLimit else { return }
+                // A shorter page would be taken for the last one.
+                throw SearchError.invalid(
+                    "Expected a page of at most \(Self.pageByteLimit >> 20) MiB, but these \(entries.count) rows have "
+                        + "more; ask for fewer with 'page.limit'"
+                )
+            }
             for (position, row) in zip(positions, found) { rows[position] = row }
         }
         try read(self.live, positions[0])

@@ -10,7 +10,7 @@ package enum ChangeIdentity: Hashable, Sendable {
     /// An empty hash keeps the password.
     case update(EntityRecord)
     case delete(EntityID)
-    case setQuota(tenantID: String, requestsPerSecond: Int64?)
+    case setQuota(tenantID: String, TenantQuota)
     case assign(MemberRecord)
     case unassign(MemberRecord)
     /// A new one if its key is 0.
@@ -29,46 +29,63 @@ extension ChangeIdentity: CommandKind {
     package var culprit: Culprit { .command(.command, name: "a change of identities") }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        try IdentityEditor(book: IdentityBook(reading: transaction.state), transaction: transaction).apply(self)
+        let book = try IdentityBook(reading: transaction.state)
+        if let access = transaction.access, !access.isAdministrator { try checkReach(of: access, book) }
+        return try IdentityEditor(book: book, transaction: transaction).apply(self)
     }
 
-    /// Beside the permission, nobody may give away or get hold of more than they have: who could reset an
-    /// administrator's password, or hand out the role, would be an administrator.
+    /// The permission. What depends on the identities is checked by `execute`, which has to read all of them anyway.
     package func authorize(_ access: Access, in state: any GroupState) throws {
-        guard !access.isAdministrator else { return }
-        let book = try IdentityBook(reading: state)
         func require(_ verb: String, _ id: EntityID) throws {
             try access.require(id.kind.permission(verb), on: id.name)
-            try access.requireCover(id, book)
         }
-        func isOwn(_ username: String) -> Bool { username == access.subject }
         switch self {
-        case .setUp: throw access.refusal("the role 'admin'")
-        case .create(let row): try access.require(row.entity.kind.permission("CREATE"), on: row.entity.name)
-        case .update(let row):
-            if row.entity.kind != .user || !isOwn(row.entity.name) { try require("UPDATE", row.entity) }
+        case .setUp: if !access.isAdministrator { throw access.refusal("the role 'admin'") }
+        case .create(let row): try require("CREATE", row.entity)
+        case .update(let row): if !access.isOwn(row.entity) { try require("UPDATE", row.entity) }
         case .delete(let id): try require("DELETE", id)
         // A tenant must not lift its own limit.
         case .setQuota: try access.require(EntityKind.tenant.permission("UPDATE"))
+        case .assign(let row), .unassign(let row): try require("UPDATE", row.container)
+        case .grant(let row): try access.require(Permission("AUTHORIZATION", row.key == Key(0) ? "CREATE" : "UPDATE"))
+        case .withdraw: try access.require(Permission("AUTHORIZATION", "DELETE"))
+        case .issue(let token, _):
+            let user = EntityID(.user, token.username)
+            if !access.isOwn(user) { try require("UPDATE", user) }
+        // Everybody may revoke their own tokens, and only the identities say whose it is.
+        case .revoke: break
+        }
+    }
+
+    /// Nobody may give away or get hold of more than they have: who could reset an administrator's password, or hand
+    /// out the role, would be an administrator.
+    private func checkReach(of access: Access, _ book: IdentityBook) throws {
+        switch self {
+        case .setUp, .create, .setQuota: break
+        case .update(let row): if !access.isOwn(row.entity) { try access.requireCover(row.entity, book) }
+        case .delete(let id): try access.requireCover(id, book)
         case .assign(let row), .unassign(let row):
-            try require("UPDATE", row.container)
-            try access.requireCover(row.member, book)
+            for id in [row.container, row.member] { try access.requireCover(id, book) }
         case .grant(let row):
-            try access.require(Permission("AUTHORIZATION", row.key == Key(0) ? "CREATE" : "UPDATE"))
             for row in [row] + book.authorizations.filter({ $0.key == row.key }) { try access.requireCover(row, book) }
         case .withdraw(let key):
-            try access.require(Permission("AUTHORIZATION", "DELETE"))
             for row in book.authorizations where row.key == key { try access.requireCover(row, book) }
         case .issue(let token, _):
-            if !isOwn(token.username) { try require("UPDATE", EntityID(.user, token.username)) }
+            let user = EntityID(.user, token.username)
+            if !access.isOwn(user) { try access.requireCover(user, book) }
         case .revoke(let tokenID):
-            guard let owner = book.token(tokenID)?.username, !isOwn(owner) else { return }
-            try require("UPDATE", EntityID(.user, owner))
+            guard let user = book.token(tokenID).map({ EntityID(.user, $0.username) }), !access.isOwn(user) else {
+                return
+            }
+            try access.require(EntityKind.user.permission("UPDATE"), on: user.name)
+            try access.requireCover(user, book)
         }
     }
 }
 
 extension Access {
+    fileprivate func isOwn(_ id: EntityID) -> Bool { id.kind == .user && id.name == subject }
+
     fileprivate func requireCover(_ id: EntityID, _ book: IdentityBook) throws {
         guard !covers(book.access(of: [id], subject: id.name, hasTenants: true)) else { return }
         throw refusal("every permission and tenant that \(id) has")
@@ -88,7 +105,7 @@ extension ChangeIdentity: BinaryCodable {
             case .create(let row): (1, [row])
             case .update(let row): (2, [row])
             case .delete(let id): (3, [id])
-            case .setQuota(let tenantID, let rate): (4, [tenantID, rate])
+            case .setQuota(let tenantID, let quota): (4, [tenantID, quota])
             case .assign(let row): (5, [row])
             case .unassign(let row): (6, [row])
             case .grant(let row): (7, [row])
@@ -107,7 +124,7 @@ extension ChangeIdentity: BinaryCodable {
         case 1: self = .create(try EntityRecord(from: &reader))
         case 2: self = .update(try EntityRecord(from: &reader))
         case 3: self = .delete(try EntityID(from: &reader))
-        case 4: self = .setQuota(tenantID: try reader.string(), requestsPerSecond: try Int64?(from: &reader))
+        case 4: self = .setQuota(tenantID: try reader.string(), try TenantQuota(from: &reader))
         case 5: self = .assign(try MemberRecord(from: &reader))
         case 6: self = .unassign(try MemberRecord(from: &reader))
         case 7: self = .grant(try AuthorizationRecord(from: &reader))

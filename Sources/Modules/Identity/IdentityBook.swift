@@ -87,7 +87,11 @@ package final class IdentityBook: Sendable {
     ///
     /// - Parameter hasTenants: whether memberships in tenants count; without, everybody is in the default tenant alone.
     package func access(of roots: [EntityID], subject: String, userName: String? = nil, hasTenants: Bool) -> Access {
-        let all = closure(of: roots)
+        access(ofClosure: closure(of: roots), subject: subject, userName: userName, hasTenants: hasTenants)
+    }
+
+    /// The same for whoever has the result of `closure(of:)` already.
+    package func access(ofClosure all: [EntityID], subject: String, userName: String?, hasTenants: Bool) -> Access {
         func names(_ kind: EntityKind, in ids: [EntityID]) -> [String] { ids.filter { $0.kind == kind }.map(\.name) }
         let isAdministrator = all.contains(ReadyRoles.admin)
         var grants: [Permission: [String]] = [:]

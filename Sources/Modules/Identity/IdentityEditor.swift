@@ -25,9 +25,9 @@ struct IdentityEditor {
         case .create(let row): try create(row)
         case .update(let row): try update(row)
         case .delete(let id): try delete(id)
-        case .setQuota(let tenantID, let rate):
+        case .setQuota(let tenantID, let quota):
             var tenant = try changeable(EntityID(.tenant, tenantID))
-            tenant.requestsPerSecond = rate
+            tenant.quota = quota
             try transaction.emit(EntitySaved(tenant))
         case .assign(let row): try assign(row)
         case .unassign(let row):
@@ -63,7 +63,7 @@ struct IdentityEditor {
     private func update(_ row: EntityRecord) throws {
         let known = try changeable(row.entity)
         var row = row
-        (row.key, row.requestsPerSecond) = (known.key, known.requestsPerSecond)
+        (row.key, row.quota) = (known.key, known.quota)
         if row.passwordHash.isEmpty {
             row.passwordHash = known.passwordHash
         } else {

@@ -5,9 +5,9 @@ import ProcessKit
 struct LoginCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "login",
-        abstract: "What TLS and login cost; a client beside wrong logins and beside a noisy tenant.",
+        abstract: "What TLS, login and idle connections cost; a client beside wrong logins and beside a noisy tenant.",
         discussion: """
-            It needs h2load (Debian: nghttp2-client).
+            It needs h2load (Debian: nghttp2-client) and python3.
 
             EXAMPLES
               thalweg-bench login --json result.json
@@ -20,12 +20,12 @@ struct LoginCommand: ParsableCommand {
     @Option(help: "Seconds of each load.")
     var seconds = 10
 
-    @Option(help: "Rounds of which the median is taken.")
+    @Option(help: "Rounds of which the median is taken; 0 measures only idle connections.")
     var turns = 3
 
     func validate() throws {
-        guard (1...3_600).contains(self.seconds), (1...100).contains(self.turns) else {
-            throw ValidationError("Expected 1 to 3,600 seconds and 1 to 100 turns")
+        guard (1...3_600).contains(self.seconds), (0...100).contains(self.turns) else {
+            throw ValidationError("Expected 1 to 3,600 seconds and 0 to 100 turns")
         }
     }
 
@@ -41,7 +41,8 @@ struct LoginCommand: ParsableCommand {
                 clients: self.options.clients,
                 seconds: self.options.scaled(self.seconds)
             )
-            try measurement.run(rounds: self.options.quick ? 1 : self.turns, &report)
+            let rounds = self.options.quick ? min(1, self.turns) : self.turns
+            try measurement.run(rounds: rounds, idleCount: self.options.scaled(10_000), &report)
         }
     }
 }

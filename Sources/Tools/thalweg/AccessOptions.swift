@@ -25,14 +25,39 @@ struct AccessOptions: ParsableArguments {
     )
     var allowHost: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Connections of clients at once; beyond it the longest idle one is closed. Default: 16384, or three "
+                + "quarters of the limit on open files if that is less.",
+            valueName: "count"
+        )
+    )
+    var maxConnections: Int?
+
+    @Option(help: ArgumentHelp("The same for one address. Raise it behind a proxy.", valueName: "count"))
+    var maxConnectionsPerAddress = HTTPAPIConfiguration.Limits().connectionsPerAddress
+
+    @Option(help: ArgumentHelp("Requests a second that one address may send to this node.", valueName: "count"))
+    var addressRateLimit: Int64?
+
     @OptionGroup var login: LoginOptions
 
     @Flag(help: "Listen on an address that others can reach, even without TLS or without --auth.")
     var insecure = false
 
+    private static let fewestConnections = 4
+
     func validate() throws {
         guard (tlsCert == nil) == (tlsKey == nil), tlsClientCa == nil || tlsCert != nil else {
             throw ValidationError("Expected both --tls-cert and --tls-key for TLS.")
+        }
+        guard min(maxConnections ?? .max, maxConnectionsPerAddress) >= Self.fewestConnections else {
+            throw ValidationError(
+                "Expected at least \(Self.fewestConnections) for --max-connections and --max-connections-per-address."
+            )
+        }
+        if let addressRateLimit, addressRateLimit < 1 {
+            throw ValidationError("Expected a count of at least 1 for --address-rate-limit.")
         }
         for name in allowHost where name.isEmpty || name.contains(where: { ":/*, ".contains($0) }) {
             throw ValidationError("Expected a name like thalweg.example.com for --allow-host, but got '\(name)'.")
@@ -56,7 +81,7 @@ struct AccessOptions: ParsableArguments {
     private static func isLoopback(_ host: String) -> Bool { ["127.0.0.1", "::1", "localhost"].contains(host) }
 
     func configuration(host: String, port: Int) throws -> HTTPAPIConfiguration {
-        var configuration = HTTPAPIConfiguration(host: host, port: port)
+        var configuration = HTTPAPIConfiguration(host: host, port: port, limits: try limits())
         var names = allowHost + [host, Self.machineName]
         if let tlsCert, let tlsKey {
             do {
@@ -70,6 +95,22 @@ struct AccessOptions: ParsableArguments {
         }
         configuration.hostNames.formUnion(names.map { $0.lowercased() })
         return configuration
+    }
+
+    private func limits() throws -> HTTPAPIConfiguration.Limits {
+        // Without file handles for its log and its state the node would stop.
+        let room = sysconf(Int32(_SC_OPEN_MAX)) / 4 * 3
+        if let maxConnections, maxConnections > room {
+            throw ValidationError(
+                "Expected at most \(room) for --max-connections, three quarters of the limit on open files, but got "
+                    + "\(maxConnections); raise that limit (LimitNOFILE, ulimit -n), up to 65536."
+            )
+        }
+        var limits = HTTPAPIConfiguration.Limits()
+        limits.connectionCount = maxConnections ?? min(limits.connectionCount, room)
+        limits.connectionsPerAddress = min(maxConnectionsPerAddress, limits.connectionCount)
+        limits.addressRate = addressRateLimit
+        return limits
     }
 
     private static var machineName: String {

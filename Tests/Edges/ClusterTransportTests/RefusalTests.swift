@@ -127,6 +127,19 @@ import Testing
         for node in [first, second, double] { await node.transport.stop() }
     }
 
+    @Test func `a refused node is not told the folder that it would have to claim`() async throws {
+        let authority = try TestAuthority.shared.get()
+        let memory = FolderMemory([NodeID(2): "0123456789abcdef"])
+        let first = try TestNode(1, authority) { $0.directories = memory }
+        let stranger = try TestNode(2, authority) { $0.directoryID = "folder-new" }
+
+        Self.dial(stranger, first, as: 1)
+
+        await stranger.recorder.waitForLog("Connection refused", "data folder 01234567…, but")
+        await first.transport.stop()
+        await stranger.transport.stop()
+    }
+
     @Test func `a folder that is remembered is the only one, also after a new start`() async throws {
         let authority = try TestAuthority.shared.get()
         let memory = FolderMemory([NodeID(2): "folder-2"])

@@ -34,15 +34,28 @@ import Testing
         #expect(Self.keys(.compare(field: 1, .like, values: [.text(pattern)])) == keys.map { .integer($0) })
     }
 
-    @Test func `large bodies of strangers share a bounded room, and give it back`() {
-        let bodies = StrangerBodies()
-        func fits(_ count: Int) -> Bool { StrangerBodies.Share(of: bodies).grow(to: count) }
-        var shares = (0..<4).map { _ in StrangerBodies.Share(of: bodies) }
+    @Test(
+        arguments: [(.less, [1]), (.lessOrEqual, [2, 1]), (.greater, [5, 3, 4]), (.greaterOrEqual, [5, 2, 3, 4])]
+            as [(ComparisonOperator, [Int64])]
+    )
+    func `rows at hand are compared by order, and null with nothing`(comparison: ComparisonOperator, keys: [Int64]) {
+        #expect(Self.keys(.compare(field: 0, comparison, values: [.integer(2)])) == keys.map { .integer($0) })
+        #expect(!Self.keys(.compare(field: 1, comparison, values: [.text("b")])).contains(.integer(4)))
+    }
+
+    @Test func `strangers who fill their room take nothing from users, and give it back`() {
+        let rooms = BodyRooms(HTTPAPIConfiguration.Limits(), hasLogin: true)
+        let (stranger, user) = (Peer(nil), Peer(nil))
+        user.noteAdmitted()
+        func fits(_ count: Int, _ peer: Peer) -> Bool {
+            BodyRoom.Share(of: rooms.forRequests(of: peer)).grow(to: count)
+        }
+        var shares = (0..<4).map { _ in BodyRoom.Share(of: rooms.forRequests(of: stranger)) }
 
         #expect(shares.allSatisfy { $0.grow(to: 32 << 20) })
-        #expect(!fits(1 << 20) && fits(60_000))
+        #expect(!fits(1 << 20, stranger) && fits(16_000, stranger) && fits(32 << 20, user))
 
         shares.removeLast()
-        #expect(fits(1 << 20) && shares.count == 3)
+        #expect(fits(1 << 20, stranger) && shares.count == 3)
     }
 }

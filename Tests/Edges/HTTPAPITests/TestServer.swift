@@ -135,7 +135,8 @@ struct APIClient: Sendable {
     func send(_ method: String, _ path: String, bytes: [UInt8]?, headers: HTTPFields) async throws -> Reply {
         let method = try #require(HTTPRequest.Method(rawValue: method))
         let body = bytes.map { ByteBuffer(bytes: $0) }
-        let response = try await self.http.execute(.init(path, method: method, headers: headers, body: body))
+        let request = TestClient.Request(path, method: method, authority: "localhost", headers: headers, body: body)
+        let response = try await self.http.execute(request)
         return Reply(
             status: response.status.code,
             headers: response.headers,

@@ -68,7 +68,7 @@ import Testing
                     switch type {
                     case "INTEGER": "ifnull(\(column), 0) + 1000003"
                     case "TEXT": "ifnull(\(column), '') || 'x'"
-                    default: "CAST(\(column) || x'00' AS BLOB)"
+                    default: "CAST(ifnull(\(column), x'') || x'00' AS BLOB)"
                     }
                 let row = "(\(key[0])) IN (SELECT \(key[0]) FROM \(table) LIMIT 1)"
                 try expectNewDigest("UPDATE \(table) SET \(column) = \(change) WHERE \(row)", state, &seen)

@@ -140,7 +140,8 @@ enum Project {
                 "InstalledModules", "JSON", "Outcomes", "ProcessEngine",
             ],
             others: [
-                "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
+                "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL", "NIOTLS",
+                "ServiceLifecycle",
             ]
         ),
         // Models are checked without a server, by the same code.

@@ -5,7 +5,7 @@ import Testing
 /// Who gets to talk to a server: TLS, client certificates, host names; and clients that know several nodes.
 @Suite(.timeLimit(.minutes(3))) struct AccessTests {
     /// Makes an authority and one certificate for 127.0.0.1, and returns the certificate's folder.
-    private static func issue(_ name: String, in folder: String) async throws -> String {
+    static func issue(_ name: String, in folder: String) async throws -> String {
         let (authority, issued) = ("\(folder)/\(name)-ca", "\(folder)/\(name)")
         let node = ["create-node", "--ca", authority, "--node", "1", "--host", "127.0.0.1", "--out", issued]
         for arguments in [["create-ca", "--out", authority], node] {
@@ -15,7 +15,7 @@ import Testing
         return issued
     }
 
-    private static func tls(_ folder: String) -> [String] {
+    static func tls(_ folder: String) -> [String] {
         ["--tls-cert", "\(folder)/node.pem", "--tls-key", "\(folder)/node.key"]
     }
 
@@ -94,7 +94,8 @@ import Testing
 
     @Test(arguments: [
         ["--tls-cert", "a"], ["--tls-client-ca", "a"], ["--tls-cert", "/dev/null", "--tls-key", "/dev/null"],
-        ["--allow-host", "example.com:8080"],
+        ["--allow-host", "example.com:8080"], ["--max-connections", "1"], ["--max-connections", "1000000"],
+        ["--address-rate-limit", "0"],
     ])
     func `a server with wrong options for access does not start`(options: [String]) async throws {
         try await TestServer.with { server in

@@ -50,6 +50,63 @@ import Testing
         }
     }
 
+    @Test func `whoever may not read instances cannot delete their definition from under them`() async throws {
+        try await TestServer.withLogin(["--groups", "3"]) { root in
+            try await root.client("deploy", Locations.example("one-task"))
+            let definition = try #require(try await root.search("process-definitions").first)
+            let deletion = "/v2/resources/\(definition.text("processDefinitionKey"))/deletion"
+            let (cleaner, other) = (try await root.user("cleaner"), try await root.user("other"))
+            try await root.grant("cleaner", "RESOURCE", "one-task", "DELETE_PROCESS")
+            try await root.grant("other", "RESOURCE", "guarded", "DELETE_PROCESS")
+            var keys: [String] = []
+            for _ in 0..<3 { keys.append(try await root.start("one-task")) }
+            // The first group sees its own instances. One of the last is left.
+            let last = try #require(keys.max())
+            for key in keys where key != last {
+                try await root.call("POST", "/v2/process-instances/\(key)/cancellation")
+            }
+
+            #expect(try await cleaner.status("POST", deletion) == 409)
+            #expect(try await other.status("POST", deletion) == 403)
+
+            try await root.call("POST", "/v2/process-instances/\(last)/cancellation")
+            #expect(try await cleaner.call("POST", deletion)["batchOperation"] == .null)
+        }
+    }
+
+    @Test func `a worker with a grant for one process gets its jobs, and keeps no other from anybody`() async throws {
+        try await TestServer.withLogin { root in
+            let twin = "\(root.server.folder)/twin.bpmn"
+            try String(decoding: try Locations.contents(Locations.example("one-task")), as: UTF8.self)
+                .replacing("one-task", with: "twin").write(toFile: twin, atomically: true, encoding: .utf8)
+            try await root.client("deploy", Locations.example("one-task"), twin)
+            let worker = try await root.user("worker")
+            try await root.grant("worker", "PROCESS_DEFINITION", "twin", "UPDATE_PROCESS_INSTANCE")
+            @Sendable func take(_ account: Account, wait: Int = -1) async throws -> [JSONValue] {
+                let answer = try await account.call(
+                    "POST",
+                    "/v2/jobs/activation",
+                    Account.activation("work", wait: wait)
+                )
+                return answer["jobs"].arrayValue ?? []
+            }
+
+            async let own = take(worker, wait: 50_000)
+            #expect(try await take(worker, wait: 1) == [])
+            async let foreign = take(root, wait: 50_000)
+            _ = try await root.start("one-task")
+            #expect(try await foreign.map { $0.text("processDefinitionId") } == ["one-task"])
+            for _ in 0..<20 { _ = try await root.start("one-task") }
+            _ = try await root.start("twin")
+
+            let jobs = try await own
+            #expect(jobs.map { $0.text("processDefinitionId") } == ["twin"])
+            try await worker.call("POST", "/v2/jobs/\(try #require(jobs.first).text("jobKey"))/completion")
+            #expect(try await take(worker) == [])
+            #expect(try await take(root).count == 5)
+        }
+    }
+
     @Test func `a tenant sees the cluster's variables, and changes only its own`() async throws {
         try await TestServer.withLogin(["--multi-tenancy"]) { root in
             try await root.client("tenants", "create", "north")

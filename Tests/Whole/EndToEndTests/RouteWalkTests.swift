@@ -16,6 +16,7 @@ import Testing
     /// What everybody who has logged in is told: about the server, and about themselves.
     private static let forAll: Set = [
         "GET /v2/topology", "GET /v2/license", "GET /v2/system/configuration", "GET /v2/authentication/me",
+        "GET /v2/openapi.json", "GET /thalweg/v1/openapi.json",
         "POST /thalweg/v1/echo", "POST /thalweg/v1/tokens/search",
     ]
     /// Bodies that get past the check of their syntax, by the end of the path.

@@ -7,12 +7,14 @@ package enum GroupQuery: Hashable, Sendable {
     /// The file that a definition was deployed with.
     case resource(Key)
     case quarantines
+    case usage(tenantID: String, withFiles: Bool)
 
     /// What a query finds: the part that belongs to its kind.
     package struct Result: Hashable, Sendable {
         package var page = SearchPage(rows: [], totalItems: 0, hasMoreTotalItems: false)
         package var resource: [UInt8]?
         package var quarantines: [QuarantineRecord] = []
+        package var usage = TenantUsage()
 
         package init() {}
     }
@@ -30,6 +32,10 @@ package enum GroupQuery: Hashable, Sendable {
             writer.write(UInt8(2))
             writer.write(key)
         case .quarantines: writer.write(UInt8(3))
+        case .usage(let tenantID, let withFiles):
+            writer.write(UInt8(4))
+            writer.write(tenantID)
+            writer.write(withFiles)
         }
     }
 
@@ -40,7 +46,8 @@ package enum GroupQuery: Hashable, Sendable {
         case 1: self = .row(try reader.view(catalogue), try reader.key())
         case 2: self = .resource(try reader.key())
         case 3: self = .quarantines
-        case let other: throw DecodingFailure("Expected a query of kind 0 to 3, but got \(other)")
+        case 4: self = .usage(tenantID: try reader.string(), withFiles: try reader.bool())
+        case let other: throw DecodingFailure("Expected a query of kind 0 to 4, but got \(other)")
         }
     }
 
@@ -52,7 +59,7 @@ package enum GroupQuery: Hashable, Sendable {
             switch self {
             case .search(let request): request.view.fields.count
             case .row(let view, _): view.fields.count
-            case .resource, .quarantines: 0
+            case .resource, .quarantines, .usage: 0
             }
         var result = Result()
         result.page.rows = try reader.list { reader in
@@ -66,6 +73,7 @@ package enum GroupQuery: Hashable, Sendable {
         result.page.hasMoreTotalItems = try reader.bool()
         result.resource = try reader.optional { try $0.byteArray() }
         result.quarantines = try reader.list { try QuarantineRecord(from: &$0) }
+        result.usage = TenantUsage(runningInstances: try reader.int64(), storedBytes: try reader.int64())
         return result
     }
 }
@@ -78,6 +86,8 @@ extension GroupQuery.Result {
         writer.write(page.hasMoreTotalItems)
         writer.write(resource) { $0.write($1) }
         writer.write(list: quarantines)
+        writer.write(usage.runningInstances)
+        writer.write(usage.storedBytes)
     }
 }
 

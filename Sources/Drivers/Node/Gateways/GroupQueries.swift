@@ -37,6 +37,10 @@ struct GroupQueries: Sendable {
         try await query(consistency) { try $0.definitionXML(key) }
     }
 
+    func usage(of tenantID: String, withFiles: Bool, consistency: ReadConsistency) async throws -> TenantUsage {
+        try await query(consistency) { try $0.usage(of: tenantID, withFiles: withFiles) }
+    }
+
     /// How long a query waits to be sure that it shows everything.
     private static let readPatience = Duration.seconds(5)
     private static let attemptsInMemory = 4

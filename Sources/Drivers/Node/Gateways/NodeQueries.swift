@@ -50,6 +50,13 @@ package struct NodeQueries: QueryGateway {
         try await placed.read(.resource(key), in: groups[0], consistency).resource
     }
 
+    package func usage(of tenantID: String) async throws -> TenantUsage {
+        try await ask { runner in
+            let query = GroupQuery.usage(tenantID: tenantID, withFiles: runner.group == groups[0].group)
+            return try await placed.read(query, in: runner, .linearizable).usage
+        }.reduce(TenantUsage(), +)
+    }
+
     /// The group that keeps what has this key; the first one for what all have, and for keys that no group has given
     /// out.
     private func keeper(of key: Key) -> GroupRunner {

@@ -55,6 +55,8 @@ struct PlacedQueries: Sendable {
             if let row = try await own.row(view, key: key, consistency: consistency) { result.page.rows = [row] }
         case .resource(let key): result.resource = try await own.definitionXML(key, consistency: consistency)
         case .quarantines: result.quarantines = runner.view.withLock { $0.quarantines }
+        case .usage(let tenantID, let withFiles):
+            result.usage = try await own.usage(of: tenantID, withFiles: withFiles, consistency: consistency)
         }
         return result
     }

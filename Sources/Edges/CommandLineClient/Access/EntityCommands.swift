@@ -47,13 +47,19 @@ struct TenantsCommand: AsyncParsableCommand, EntityFamily {
     )
 
     struct Quota: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show or set how much a tenant's members may ask.")
+        static let configuration = CommandConfiguration(abstract: "Show or set how much a tenant may ask and keep.")
 
         @Argument(help: "The tenant's id.")
         var id: String
 
         @Option(help: ArgumentHelp("What each node takes from them together; 0 for no limit.", valueName: "number"))
         var requestsPerSecond: Int?
+
+        @Option(help: ArgumentHelp("Instances that may run at once; 0 for no limit.", valueName: "number"))
+        var runningInstances: Int?
+
+        @Option(help: ArgumentHelp("Variables, waiting messages and files; 0 for no limit.", valueName: "bytes"))
+        var storedBytes: Int?
 
         @OptionGroup var common: CommonOptions
 
@@ -70,14 +76,29 @@ struct TenantsCommand: AsyncParsableCommand, EntityFamily {
                         about: "tenant \(id)"
                     )
                 }
-                if let rate = self.requestsPerSecond {
+                let wanted = [
+                    ("requestsPerSecond", self.requestsPerSecond), ("runningInstances", self.runningInstances),
+                    ("storedBytes", self.storedBytes),
+                ]
+                var quota = try await session.connection.send(request(.get, nil))
+                if wanted.contains(where: { $0.1 != nil }) {
                     var body = JSONFields()
-                    body["requestsPerSecond"] = rate == 0 ? nil : .integer(rate)
+                    for (name, limit) in wanted {
+                        body[name] = limit.map { $0 == 0 ? .null : .integer($0) } ?? quota.member(name)
+                    }
                     try await session.connection.send(request(.put, body))
+                    quota = try await session.connection.send(request(.get, nil))
                 }
-                let quota = try await session.connection.send(request(.get, nil))
-                let rate = quota.digits("requestsPerSecond")
-                try session.show(quota) { [rate.isEmpty ? "no limit" : "\(rate) requests a second on each node"] }
+                func line(_ title: String, _ name: String) -> String {
+                    let (limit, used) = (quota.digits(name), quota.member("usage")?.digits(name) ?? "")
+                    return "\(title): \(limit.isEmpty ? "no limit" : limit)" + (used.isEmpty ? "" : " (now \(used))")
+                }
+                try session.show(quota) {
+                    [
+                        line("requests a second on each node", "requestsPerSecond"),
+                        line("running instances", "runningInstances"), line("stored bytes", "storedBytes"),
+                    ]
+                }
             }
         }
     }

@@ -113,7 +113,7 @@ final class AuditNote: Sendable {
         guard route.isChange && !isTrial || [401, 403, 429].contains(status) else { return nil }
         let facts = self.facts.withLock { $0 }
         var entry = route.template
-        (entry.time, entry.source, entry.status) = (Gatekeeper.now, call.client.address, Int64(status))
+        (entry.time, entry.source, entry.status) = (Gatekeeper.now, call.client.peer.address, Int64(status))
         entry.result = status < 400 ? "SUCCESS" : "FAIL"
         // What everybody may do to their own account must not push out what administrators did.
         let isOwnAccount = entry.entityType == "USER" && facts.principal?.access.managesUsers == false

@@ -14,9 +14,7 @@ extension Call {
     }
 
     func book() async throws(Problem) -> IdentityBook {
-        let isStrict = self.backend.gate?.settings.isStrict ?? false
-        guard let book = await (try self.identities()).inForce(isStrict: isStrict) else { throw .identitiesUnsure }
-        return book
+        try await self.identities().book(isStrict: self.backend.gate?.settings.isStrict ?? false)
     }
 
     /// Makes a change, and answers when it is in force on every node that serves. An `Idempotency-Key` is not used: a
@@ -55,6 +53,14 @@ extension Call {
             throw Problem.invalid("Expected a filter of at most 200 values or characters of patterns, but got more")
         }
         return try self.response(request.page(of: rows), to: request, schema, more: more)
+    }
+}
+
+extension IdentityGateway {
+    /// What requests are checked against; 503 if the node cannot be sure.
+    func book(isStrict: Bool) async throws(Problem) -> IdentityBook {
+        guard let book = await self.inForce(isStrict: isStrict) else { throw .identitiesUnsure }
+        return book
     }
 }
 

@@ -56,12 +56,12 @@ struct Principal: Sendable {
                 roots.append(rule.entity)
             }
         }
-        let access = book.access(of: roots, subject: subject, userName: userName, hasTenants: hasTenants)
-        self.access = access
-        self.entities = book.closure(of: roots)
+        let entities = book.closure(of: roots)
+        let access = book.access(ofClosure: entities, subject: subject, userName: userName, hasTenants: hasTenants)
+        (self.access, self.entities) = (access, entities)
         self.isClient = userName == nil
         self.quotas = (access.isConfined ? access.tenants : []).compactMap { tenant in
-            book[EntityID(.tenant, tenant)]?.requestsPerSecond.map { (tenant, $0) }
+            book[EntityID(.tenant, tenant)]?.quota?.requestsPerSecond.map { (tenant, $0) }
         }
     }
 }
@@ -93,6 +93,14 @@ extension Call {
     func authorize(_ check: (Access) throws -> Void) throws {
         guard let access else { return }
         do { try check(access) } catch let rejection as Rejection { throw Problem.forbidden(rejection.reason) }
+    }
+
+    /// The same call, but its queries show everything. For checks that must not depend on what the caller may read:
+    /// authorize first.
+    var seeingAll: Call {
+        var call = self
+        call.seesAll = true
+        return call
     }
 
     /// The same call, but its queries show only instances on which the caller has this permission as well.

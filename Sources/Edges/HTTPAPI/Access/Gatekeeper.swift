@@ -31,7 +31,6 @@ package final class Gatekeeper: Sendable {
     let settings: Settings
     let secrets = SecretChecker()
     let audit: AuditWriter
-    private let strangerBodies = StrangerBodies()
     private let identities: any IdentityGateway
     /// What has been worked out from one book.
     private let principals = Mutex<(book: IdentityBook, byName: [String: Principal])>((.empty, [:]))
@@ -56,11 +55,6 @@ package final class Gatekeeper: Sendable {
 
     // MARK: Admission
 
-    /// What the body of the connection's next request counts against; nil if its client is known.
-    func share(for client: ClientPresence) -> StrangerBodies.Share? {
-        client.wasAdmitted.load(ordering: .relaxed) ? nil : StrangerBodies.Share(of: self.strangerBodies)
-    }
-
     /// - Returns: nil for a route that is open to everybody.
     /// - Throws: `Problem`: 401, 403, 429 or 503.
     func admit(_ call: Call, to need: RouteNeed) async throws -> Caller? {
@@ -69,17 +63,14 @@ package final class Gatekeeper: Sendable {
         let proof = try await self.proof(of: call, book)
         guard let principal = self.principal(proof, book) else { throw Problem.unauthorized("an expired token") }
         call.note?.set(principal)
-        call.client.wasAdmitted.store(true, ordering: .relaxed)
+        call.client.peer.noteAdmitted()
         try need.check(principal.access)
         try self.charge(principal)
         return Caller(proof: proof, principal: principal)
     }
 
-    func book() async throws(Problem) -> IdentityBook {
-        guard let book = await self.identities.inForce(isStrict: self.settings.isStrict) else {
-            throw .identitiesUnsure
-        }
-        return book
+    private func book() async throws(Problem) -> IdentityBook {
+        try await self.identities.book(isStrict: self.settings.isStrict)
     }
 
     private func proof(of call: Call, _ book: IdentityBook) async throws -> Proof {
@@ -118,8 +109,8 @@ package final class Gatekeeper: Sendable {
             password: password,
             of: username,
             against: hash,
-            from: call.client.network,
-            on: call.client.proof
+            from: call.client.peer.network,
+            on: call.client.peer.proof
         )
         try Self.check(verdict, "a wrong user name or password")
         return .password(username: username, hash: hash)

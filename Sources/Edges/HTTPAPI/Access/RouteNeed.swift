@@ -45,21 +45,25 @@ extension Route {
         return route
     }
 
-    /// The same route with what the table below says, unless it says it itself.
+    /// The same route with what the table below and those of `RouteManual` say, unless it says it itself.
     var declared: Route {
-        guard self.need == nil, let need = Self.needs[self.name] else { return self }
-        return self.needing(need)
+        var route = self
+        route.need = self.need ?? Self.needs[self.name]
+        route.manual = self.manual ?? RouteManual.all[self.name]
+        return route
     }
 
-    /// Routes are named by method and pattern. In a pattern, `~` stands for `/thalweg/v1`, and one without a slash
+    /// Tables name routes by method and pattern. In a pattern, `~` stands for `/thalweg/v1`, and one without a slash
     /// before it is below `/v2`.
+    static func fullName(_ name: String) -> String {
+        let parts = name.split(separator: " ")
+        let root = parts[1].first == "/" ? "" : parts[1].first == "~" ? "/thalweg/v1" : "/v2/"
+        return "\(parts[0]) \(root)\(parts[1].drop { $0 == "~" })"
+    }
+
     private static let needs = Dictionary(
         uniqueKeysWithValues: (reads + commands + settings + operations).flatMap { need, names in
-            names.map { name in
-                let parts = name.split(separator: " ")
-                let root = parts[1].first == "/" ? "" : parts[1].first == "~" ? "/thalweg/v1" : "/v2/"
-                return ("\(parts[0]) \(root)\(parts[1].drop { $0 == "~" })", need)
-            }
+            names.map { (fullName($0), need) }
         }
     )
 

@@ -6,8 +6,8 @@ import ProcessEngine
 /// The audit log.
 enum AuditRoutes {
     static let routes = [
-        Route(.POST, "/v2/audit-logs/search") { try await $0.search(.auditLog) }.needing(.login),
-        Route(.GET, "/v2/audit-logs/{auditLogKey}") { try await $0.row(.auditLog, key: "auditLogKey") }.needing(.login),
+        Route.search("/v2/audit-logs/search", .auditLog).needing(.login),
+        Route.row("/v2/audit-logs/{auditLogKey}", .auditLog).needing(.login),
         // A chain can only be checked by whoever sees all of it.
         Route(.GET, "/thalweg/v1/audit/verification", verify).needing(.administrator),
     ]

@@ -6,7 +6,7 @@ import ProcessEngine
 /// Who has which permissions.
 enum AuthorizationRoutes {
     private static let path = "/v2/authorizations"
-    private static let ownerKinds: [EntityKind] = [.user, .client, .role, .group, .mappingRule]
+    static let ownerKinds: [EntityKind] = [.user, .client, .role, .group, .mappingRule]
     private static let read = Permission("AUTHORIZATION", "READ")
 
     static let routes = [
@@ -46,7 +46,7 @@ enum AuthorizationRoutes {
         }.needing(.login),
     ]
 
-    private static let view = View.listing(
+    static let view = View.listing(
         "authorization",
         [
             ViewField("ownerId", .string), ViewField("ownerType", .string), ViewField("resourceType", .string),

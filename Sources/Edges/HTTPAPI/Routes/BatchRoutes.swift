@@ -33,11 +33,9 @@ enum BatchRoutes {
         Route(.POST, "/v2/process-instances/{processInstanceKey}/incident-resolution", resolveIncidents),
         Route(.POST, "/v2/process-instances/migration", query: dryRun, migrate),
         Route(.POST, "/v2/process-instances/modification", query: dryRun, modify),
-        Route(.POST, "/v2/batch-operations/search") { try await $0.search(.batchOperation) },
-        Route(.GET, "/v2/batch-operations/{batchOperationKey}") {
-            try await $0.row(.batchOperation, key: "batchOperationKey")
-        },
-        Route(.POST, "/v2/batch-operation-items/search") { try await $0.search(.batchItem) },
+        Route.search("/v2/batch-operations/search", .batchOperation),
+        Route.row("/v2/batch-operations/{batchOperationKey}", .batchOperation),
+        Route.search("/v2/batch-operation-items/search", .batchItem),
         Route(.POST, "/v2/batch-operations/{batchOperationKey}/suspension") { try await control($0, .suspend) },
         Route(.POST, "/v2/batch-operations/{batchOperationKey}/resumption") { try await control($0, .resume) },
         Route(.POST, "/v2/batch-operations/{batchOperationKey}/cancellation") { try await control($0, .cancel) },

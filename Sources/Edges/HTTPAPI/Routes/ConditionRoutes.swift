@@ -14,6 +14,7 @@ enum ConditionRoutes {
             definitionKey: try body.key("processDefinitionKey"),
             tenantID: try body.tenantID()
         )
+        try await call.checkQuota(of: body.tenantID(), startsInstance: true)
         guard let evaluation = try await call.submit(command).evaluation else {
             throw Call.unexpectedAnswer(Command.EvaluateConditions.name)
         }

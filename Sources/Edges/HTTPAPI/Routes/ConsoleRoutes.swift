@@ -6,7 +6,7 @@ import NIOHTTP1
 enum ConsoleRoutes {
     static let routes: [Route] = ["/", "/assets/{version}/{file}", "/assets/{version}/{folder}/{file}"].flatMap {
         [Route(.GET, $0, body: .ignored, Self.file), Route(.HEAD, $0, body: .ignored, Self.file)]
-    }.map { $0.needing(.open) }
+    }.map { $0.needing(.open).described(.unlisted) }
 
     /// Nothing from elsewhere is loaded or run, and no other site shows the console in a frame.
     private static let policy =

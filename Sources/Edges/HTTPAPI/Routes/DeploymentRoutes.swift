@@ -30,6 +30,7 @@ enum DeploymentRoutes {
         guard !resources.isEmpty, resources.count <= Self.resourceLimit else {
             throw Problem.invalid("Expected 1 to \(Self.resourceLimit) resources, but got \(resources.count)")
         }
+        try await call.checkQuota(of: tenantID, startsInstance: false)
         let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         return Self.response(deployment)

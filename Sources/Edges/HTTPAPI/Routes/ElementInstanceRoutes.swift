@@ -4,10 +4,8 @@ import ProcessEngine
 /// Element instances.
 enum ElementInstanceRoutes {
     static let routes = [
-        Route(.POST, "/v2/element-instances/search") { try await $0.search(.elementInstance) },
-        Route(.GET, "/v2/element-instances/{elementInstanceKey}") {
-            try await $0.row(.elementInstance, key: "elementInstanceKey")
-        },
+        Route.search("/v2/element-instances/search", .elementInstance),
+        Route.row("/v2/element-instances/{elementInstanceKey}", .elementInstance),
         Route(.PUT, "/v2/element-instances/{elementInstanceKey}/variables", setVariables),
         Route(.POST, "/v2/element-instances/{elementInstanceKey}/incidents/search", searchIncidents),
         Route(.POST, "/v2/element-instances/ad-hoc-activities/{adHocSubProcessInstanceKey}/activation", activateAdHoc),

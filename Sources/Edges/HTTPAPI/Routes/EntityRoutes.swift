@@ -6,7 +6,7 @@ import ProcessEngine
 
 /// Users, groups, roles, tenants and mapping rules, and who is a member of which.
 enum EntityRoutes {
-    private static let kinds: [EntityKind] = [.user, .mappingRule, .group, .role, .tenant]
+    static let kinds: [EntityKind] = [.user, .mappingRule, .group, .role, .tenant]
     private static let passwordBytes = 8...1_024
 
     static let routes =
@@ -89,15 +89,21 @@ enum EntityRoutes {
             let key = book[id]?.key ?? book.memberships(of: id).first?.key ?? Key(0)
             return ViewRow(values: [.key(key), .text(id.name)])
         }
-        return try call.search(rows, .listing("\(kind.noun) id", [ViewField(kind.idName, .string)]))
+        return try call.search(rows, kind.memberView)
     }
 
     @Sendable
     private static func quota(_ call: Call) async throws -> Response {
         let tenant = try await Self.existing(EntityID(.tenant, call.segments[3]), call)
+        let (limits, usage) = (tenant.quota, await call.backend.usage.usage(of: tenant.entity.name))
+        func value(_ limit: Int64?) -> JSONValue { limit.map { .int($0) } ?? .null }
+        let used = usage.map {
+            JSONValue(members: ["runningInstances": .int($0.runningInstances), "storedBytes": .int($0.storedBytes)])
+        }
         let quota = JSONValue(members: [
-            "tenantId": .string(tenant.entity.name),
-            "requestsPerSecond": tenant.requestsPerSecond.map { .int($0) } ?? .null,
+            "tenantId": .string(tenant.entity.name), "requestsPerSecond": value(limits?.requestsPerSecond),
+            "runningInstances": value(limits?.runningInstances), "storedBytes": value(limits?.storedBytes),
+            "usage": used ?? .null,
         ])
         return .bytes(quota.serialized(), contentType: "application/json")
     }
@@ -142,21 +148,29 @@ enum EntityRoutes {
 
     @Sendable
     private static func setQuota(_ call: Call) async throws -> Response {
-        let rate = try call.object(allowed: ["requestsPerSecond"]).integer(
-            "requestsPerSecond",
-            in: Int64(1)...10_000_000
+        let body = try call.object(allowed: ["requestsPerSecond", "runningInstances", "storedBytes"])
+        let quota = TenantQuota(
+            requestsPerSecond: try body.integer("requestsPerSecond", in: Int64(1)...10_000_000),
+            runningInstances: try body.integer("runningInstances", in: 1...Int64.max),
+            storedBytes: try body.integer("storedBytes", in: 1...Int64.max)
         )
-        return try await call.change(.setQuota(tenantID: call.segments[3], requestsPerSecond: rate))
+        return try await call.change(.setQuota(tenantID: call.segments[3], quota))
     }
 }
 
 extension EntityKind {
     /// Its segment in paths.
-    fileprivate var collection: String { self == .mappingRule ? "mapping-rules" : "\(self.noun)s" }
+    var collection: String { self == .mappingRule ? "mapping-rules" : "\(self.noun)s" }
 
     /// The property that has its id.
-    fileprivate var idName: String {
+    var idName: String {
         self == .user ? "username" : self == .mappingRule ? "mappingRuleId" : "\(self.noun)Id"
+    }
+
+    /// How it is shown as a member of something.
+    var memberView: View {
+        self == .role || self == .mappingRule
+            ? self.view : .listing("\(self.noun) id", [ViewField(self.idName, .string)])
     }
 
     var view: View {

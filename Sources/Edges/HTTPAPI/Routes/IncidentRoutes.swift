@@ -4,8 +4,8 @@ import ProcessEngine
 /// Incidents.
 enum IncidentRoutes {
     static let routes = [
-        Route(.POST, "/v2/incidents/search") { try await $0.search(.incident) },
-        Route(.GET, "/v2/incidents/{incidentKey}") { try await $0.row(.incident, key: "incidentKey") },
+        Route.search("/v2/incidents/search", .incident),
+        Route.row("/v2/incidents/{incidentKey}", .incident),
         Route(.POST, "/v2/incidents/{incidentKey}/resolution", resolve),
     ]
 

@@ -12,8 +12,8 @@ enum InstanceViewRoutes {
         Route(.GET, "/v2/process-instances/{processInstanceKey}/sequence-flows", sequenceFlows),
         Route(.GET, "/v2/process-instances/{processInstanceKey}/call-hierarchy", callHierarchy),
         // What Camunda 8 calls wait states says nothing of times.
-        Route(.POST, "/thalweg/v1/timers/search") { try await $0.search(.timer) },
-        Route(.POST, "/thalweg/v1/condition-subscriptions/search") { try await $0.search(.conditionSubscription) },
+        Route.search("/thalweg/v1/timers/search", .timer),
+        Route.search("/thalweg/v1/condition-subscriptions/search", .conditionSubscription),
     ]
 
     /// Each flow once, in the order in which they were taken first. Those of before a migration are left out: they

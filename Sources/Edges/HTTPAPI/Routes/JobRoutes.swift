@@ -2,13 +2,14 @@ import Gateway
 import Identifiers
 import JSON
 import NIOHTTP1
+import Outcomes
 import ProcessEngine
 
 /// Jobs and what workers do with them.
 enum JobRoutes {
     static let routes = [
         Route(.POST, "/v2/jobs/activation", activate),
-        Route(.POST, "/v2/jobs/search") { try await $0.search(.job) },
+        Route.search("/v2/jobs/search", .job),
         Route(.PATCH, "/v2/jobs/{jobKey}", update),
         Route(.POST, "/v2/jobs/{jobKey}/completion", complete),
         Route(.POST, "/v2/jobs/{jobKey}/failure", fail),
@@ -24,6 +25,7 @@ enum JobRoutes {
 
     /// A job with few variables, as JSON.
     private static let typicalJobBytes = 1024
+    private static let pollInterval = Duration.milliseconds(500)
 
     @Sendable
     private static func activate(_ call: Call) async throws -> Response {
@@ -52,10 +54,29 @@ enum JobRoutes {
         let wait =
             requestTimeout == 0
             ? call.limits.longPolling : min(.milliseconds(requestTimeout), call.limits.longestWait)
+        guard command.processIDs(for: call.access) == nil else {
+            return try Self.response(try await Self.poll(.activateJobs(command), options, for: wait, call))
+        }
         options.longPolling = wait
         return try Self.response(
             try await call.submitWaiting(.activateJobs(command), options: options)
         )
+    }
+
+    /// Asks again and again, for a worker that may have only some of the jobs. A group wakes one waiting worker for
+    /// each job: were that this one, and the job not for it, the others would sleep on.
+    private static func poll(_ command: Command, _ options: RequestOptions, for wait: Duration, _ call: Call)
+        async throws -> Answer
+    {
+        let end = ContinuousClock.now + wait
+        return try await call.wait(for: command) {
+            while true {
+                let outcome = await call.backend.commands.submit(call.signed(command), options: options)
+                guard case .answered(let answer) = outcome, answer.activatedJobs?.isEmpty == true, .now < end,
+                    (try? await Task.sleep(until: min(end, .now + Self.pollInterval))) != nil
+                else { return outcome }
+            }
+        }
     }
 
     private static func response(_ answer: Answer) throws(Problem) -> Response {

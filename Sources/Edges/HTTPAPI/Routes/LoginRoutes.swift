@@ -47,6 +47,9 @@ enum LoginRoutes {
         ViewField("expiresAt", .date, isNullable: true, in: [.sort, .item]),
     ]
 
+    static let tokenView = View.listing("token", tokenFields)
+    static let newTokenView = View.listing("new token", tokenFields + [ViewField("token", .string)])
+
     private static func row(_ token: TokenRecord) -> ViewRow {
         ViewRow(values: [
             .key(token.key), .text(token.tokenID), .text(token.username), ViewValue(text: token.title),
@@ -79,10 +82,7 @@ enum LoginRoutes {
         var checked: [UInt8] = []
         if case .password(username, let hash)? = call.caller?.proof { checked = hash }
         return try await call.change(.issue(record, passwordHash: checked)) { _ in
-            let view = View.listing("new token", Self.tokenFields + [ViewField("token", .string)])
-            var response = Response.item(ViewRow(values: Self.row(record).values + [.text(token)]), view, status: 201)
-            response.fields.append(("Cache-Control", "no-store"))
-            return response
+            .item(ViewRow(values: Self.row(record).values + [.text(token)]), Self.newTokenView, status: 201)
         }
     }
 
@@ -94,7 +94,7 @@ enum LoginRoutes {
                 && (token.username == own
                     || call.access?.allows(EntityKind.user.permission("READ"), on: token.username) ?? true)
         }
-        return try call.search(tokens.map(Self.row), .listing("token", Self.tokenFields))
+        return try call.search(tokens.map(Self.row), Self.tokenView)
     }
 
     // MARK: Sessions

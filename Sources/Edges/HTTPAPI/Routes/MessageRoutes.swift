@@ -7,8 +7,8 @@ enum MessageRoutes {
     static let routes = [
         Route(.POST, "/v2/messages/publication", publish),
         Route(.POST, "/v2/messages/correlation", correlate),
-        Route(.POST, "/v2/message-subscriptions/search") { try await $0.search(.messageSubscription) },
-        Route(.POST, "/v2/correlated-message-subscriptions/search") { try await $0.search(.correlatedSubscription) },
+        Route.search("/v2/message-subscriptions/search", .messageSubscription),
+        Route.search("/v2/correlated-message-subscriptions/search", .correlatedSubscription),
     ]
 
     @Sendable
@@ -26,6 +26,7 @@ enum MessageRoutes {
             variables: try body.variables(),
             tenantID: try body.tenantID()
         )
+        if command.timeToLiveMilliseconds > 0 { try await call.checkQuota(of: command.tenantID, startsInstance: false) }
         return try await call.make(.publishMessage(command), keyName: "messageKey")
     }
 

@@ -3,6 +3,8 @@ import NIOHTTP1
 
 /// What operators and their tools ask a node.
 enum OperationRoutes {
+    static let healthPaths = ["/thalweg/v1/live", "/thalweg/v1/ready", "/v2/status"]
+
     static let routes = [
         Route(.GET, "/thalweg/v1/live") { _ in .text("live\n") },
         Route(.GET, "/thalweg/v1/ready", ready),

@@ -5,10 +5,8 @@ import ProcessEngine
 /// Process definitions.
 enum ProcessDefinitionRoutes {
     static let routes = [
-        Route(.POST, "/v2/process-definitions/search") { try await $0.search(.processDefinition) },
-        Route(.GET, "/v2/process-definitions/{processDefinitionKey}") {
-            try await $0.row(.processDefinition, key: "processDefinitionKey")
-        },
+        Route.search("/v2/process-definitions/search", .processDefinition),
+        Route.row("/v2/process-definitions/{processDefinitionKey}", .processDefinition),
         Route(.GET, "/v2/process-definitions/{processDefinitionKey}/xml", xml),
         Route(.GET, "/v2/process-definitions/{processDefinitionKey}/form", form),
     ]

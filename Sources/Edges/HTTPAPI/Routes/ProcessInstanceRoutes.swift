@@ -14,10 +14,8 @@ enum ProcessInstanceRoutes {
 
     static let routes = [
         Route(.POST, "/v2/process-instances", create),
-        Route(.POST, "/v2/process-instances/search") { try await $0.search(.processInstance) },
-        Route(.GET, "/v2/process-instances/{processInstanceKey}") {
-            try await $0.row(.processInstance, key: "processInstanceKey")
-        },
+        Route.search("/v2/process-instances/search", .processInstance),
+        Route.row("/v2/process-instances/{processInstanceKey}", .processInstance),
         Route(.POST, "/v2/process-instances/{processInstanceKey}/cancellation", cancel),
         Route(.POST, "/v2/process-instances/{processInstanceKey}/incidents/search", searchIncidents),
     ]
@@ -44,17 +42,15 @@ enum ProcessInstanceRoutes {
         if body.has("runtimeInstructions") { command.lastElementIDs = try Self.lastElementIDs(body) }
         let fetchVariables = try body.strings("fetchVariables") ?? []
         let requestTimeout = try body.integer("requestTimeout", in: 0...Int64.max) ?? 0
-        guard try body.bool("awaitCompletion") ?? false else {
-            return try Self.response(await call.submit(.createInstance(command)))
-        }
+        let isAwaited = try body.bool("awaitCompletion") ?? false
+        try await call.checkQuota(of: command.tenantID, startsInstance: true)
+        guard isAwaited else { return try Self.response(await call.submit(.createInstance(command))) }
         command.awaitedResult = AwaitedResult(fetchVariables: fetchVariables)
         var options = try call.options()
         if requestTimeout > 0 { options.timeout = min(.milliseconds(requestTimeout), call.limits.longestWait) }
         let answer = try await call.submitWaiting(.createInstance(command), options: options)
         // The result is its creator's, who needs no right to read instances for it.
-        var creator = call
-        creator.caller = nil
-        return try Self.response(await creator.awaited(command, answer))
+        return try Self.response(await call.seeingAll.awaited(command, answer))
     }
 
     private static func lastElementIDs(_ body: RequestObject) throws -> [String] {

@@ -6,8 +6,8 @@ import ProcessEngine
 /// What was deployed.
 enum ResourceRoutes {
     static let routes = [
-        Route(.POST, "/v2/resources/search") { try await $0.search(.file) },
-        Route(.GET, "/v2/resources/{resourceKey}") { try await $0.row(.file, key: "resourceKey") },
+        Route.search("/v2/resources/search", .file),
+        Route.row("/v2/resources/{resourceKey}", .file),
         Route(.GET, "/v2/resources/{resourceKey}/content", script),
         Route(.GET, "/v2/resources/{resourceKey}/content/binary") { call in
             try Response.bytes(try await file(call).content, contentType: "application/octet-stream").answering(call)
@@ -38,7 +38,7 @@ enum ResourceRoutes {
         return try Response.bytes(file.content, contentType: "application/json").answering(call)
     }
 
-    /// With several groups of instances, only a search sees all that run.
+    /// With several groups of instances, only a search sees all that run: also those that the caller may not read.
     private static func checkNothingRuns(of definition: Key, _ call: Call) async throws {
         let view = View.processInstance
         let filter = SearchFilter.all([
@@ -46,9 +46,30 @@ enum ResourceRoutes {
             .compare(field: view.position("state"), .in, values: [.text("ACTIVE"), .text("SUSPENDED")]),
         ])
         let request = SearchRequest(view: view, filter: filter, limit: 1)
-        let page = try await call.queries { try await $0.search(request, consistency: $1) }
+        let page = try await call.seeingAll.queries { try await $0.search(request, consistency: $1) }
         guard case .integer(let instance)? = page.rows.first?.values[0] else { return }
         throw Call.rejected(.running(Key(instance), of: definition), Command.DeleteResource.name)
+    }
+
+    /// The definition with this key, if the caller may delete it; reading it is not needed for that.
+    ///
+    /// - Returns: nil if the caller's tenants have no such definition.
+    private static func deletable(_ key: Key, withHistory: Bool, _ call: Call) async throws -> ViewRow? {
+        let view = View.processDefinition
+        guard let row = try await call.seeingAll.queries({ try await $0.row(view, key: key, consistency: $1) }),
+            case .text(let processID) = row.values[view.position("processDefinitionId")],
+            case .text(let tenantID) = row.values[view.position("tenantId")],
+            call.access?.belongs(to: tenantID) ?? true
+        else { return nil }
+        try call.authorize { access in
+            try access.require(.deleteProcess, on: processID)
+            guard withHistory else { return }
+            try BatchOperationKind.delete.authorize(access)
+            for permission in [Permission.deleteInstance, .readInstance] {
+                try access.require(permission, on: processID)
+            }
+        }
+        return row
     }
 
     @Sendable
@@ -57,25 +78,13 @@ enum ResourceRoutes {
         let body = try call.object(allowed: ["operationReference", "deleteHistory"], isRequired: false)
         try body.checkOperationReference()
         let deletesHistory = try body.bool("deleteHistory") ?? false
-        if await call.backend.status.clusterStatus().groups.count > 2 {
-            guard !deletesHistory else { throw Problem.unsupported("'deleteHistory' with several groups of instances") }
-            try await checkNothingRuns(of: key, call)
-        }
+        let isSpread = await call.backend.status.clusterStatus().groups.count > 2
+        if isSpread, deletesHistory { throw Problem.unsupported("'deleteHistory' with several groups of instances") }
         var definition: ViewRow?
-        if deletesHistory {
-            definition = try await call.queries { try await $0.row(.processDefinition, key: key, consistency: $1) }
-        }
-        if case .text(let processID)? = definition?.values[View.processDefinition.position("processDefinitionId")] {
-            // Before anything is deleted.
-            try call.authorize { access in
-                try BatchOperationKind.delete.authorize(access)
-                for permission in [Permission.deleteProcess, .deleteInstance, .readInstance] {
-                    try access.require(permission, on: processID)
-                }
-            }
-        }
+        if isSpread || deletesHistory { definition = try await deletable(key, withHistory: deletesHistory, call) }
+        if isSpread, definition != nil { try await checkNothingRuns(of: key, call) }
         // The history of a definition that is gone already can still be deleted.
-        if definition?.values[View.processDefinition.position("state")] != .text("DELETED") {
+        if !deletesHistory || definition?.values[View.processDefinition.position("state")] != .text("DELETED") {
             let command = Command.deleteResource(key)
             guard case .done = try await call.submit(command) else { throw Call.unexpectedAnswer(command.name) }
         }
@@ -83,7 +92,7 @@ enum ResourceRoutes {
         writer.beginObject()
         writer.keyMember("resourceKey", key)
         writer.key("batchOperation")
-        if definition == nil {
+        if definition == nil || !deletesHistory {
             writer.null()
         } else {
             let operation = try await BatchRoutes.deleteInstances(ofDefinition: key, call)

@@ -24,11 +24,9 @@ enum SettingRoutes {
     }
 
     private static let otherRoutes: [Route] = [
-        Route(.POST, "/v2/cluster-variables/search", query: ["truncateValues"]) {
-            try await $0.search(.clusterVariable)
-        },
+        Route.search("/v2/cluster-variables/search", .clusterVariable, query: ["truncateValues"]),
         Route(.POST, "/v2/global-task-listeners") { try await putListener(.create, $0) },
-        Route(.POST, "/v2/global-task-listeners/search") { try await $0.search(.globalListener) },
+        Route.search("/v2/global-task-listeners/search", .globalListener),
         Route(.GET, "/v2/global-task-listeners/{id}") { call in
             let id = try nameInPath(call)
             return try await item(of: .globalListener, id, [equal("id", id, in: .globalListener)], call)
@@ -74,17 +72,12 @@ enum SettingRoutes {
             metadata: try metadata(in: body)
         )
         _ = try await call.perform(.changeSetting(action, .variable(variable)))
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("name", variable.name)
-        writer.member("value", String(decoding: variable.value, as: UTF8.self))
-        writer.member("scope", variable.tenantID == nil ? "GLOBAL" : "TENANT")
-        writer.optionalMember("tenantId", variable.tenantID)
-        writer.key("metadata")
-        writer.raw(variable.metadata)
-        writer.member("kind", "JSON")
-        writer.endObject()
-        return .json(writer)
+        let row = ViewRow(values: [
+            .null, .text(variable.name), .text(String(decoding: variable.value, as: UTF8.self)),
+            .text(variable.tenantID == nil ? "GLOBAL" : "TENANT"), ViewValue(text: variable.tenantID),
+            .text(String(decoding: variable.metadata, as: UTF8.self)),
+        ])
+        return .item(row, .clusterVariable)
     }
 
     /// A JSON object of strings and numbers.
@@ -119,19 +112,13 @@ enum SettingRoutes {
         listener.isAfterModel = try body.bool("afterNonGlobal") ?? listener.isAfterModel
         listener.priority = try body.integer("priority", in: Int32(0)...100) ?? listener.priority
         _ = try await call.perform(.changeSetting(action, .listener(listener)))
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("id", listener.listenerID)
-        writer.member("type", listener.jobType)
-        writer.stringsMember("eventTypes", listener.eventTypes)
-        writer.member("retries", Int(listener.retries))
-        writer.member("afterNonGlobal", listener.isAfterModel)
-        writer.member("priority", Int(listener.priority))
-        writer.member("source", "API")
-        writer.endObject()
-        var response = Response.json(writer)
-        if action == .create { response.status = 201 }
-        return response
+        let events = JSONValue.array(listener.eventTypes.map { .string($0) }).serialized()
+        let row = ViewRow(values: [
+            .null, .text(listener.listenerID), .text(listener.jobType), .text(String(decoding: events, as: UTF8.self)),
+            .integer(Int64(listener.retries)), .integer(listener.isAfterModel ? 1 : 0),
+            .integer(Int64(listener.priority)),
+        ])
+        return .item(row, .globalListener, status: action == .create ? 201 : 200)
     }
 
     private static func eventTypes(in body: RequestObject) throws(Problem) -> [String] {
@@ -184,8 +171,6 @@ enum SettingRoutes {
         guard let row = try await call.queries({ try await $0.search(request, consistency: $1) }).rows.first else {
             throw Problem.notFound("Expected a \(view.noun) \(Problem.quoted(name)), but found none")
         }
-        var writer = JSONWriter()
-        RowWriter.write(row, SearchSchema.of(view), .other, to: &writer)
-        return try Response.json(writer).answering(call)
+        return try Response.item(row, view).answering(call)
     }
 }

@@ -6,7 +6,7 @@ import ProcessEngine
 enum SignalRoutes {
     static let routes = [
         Route(.POST, "/v2/signals/broadcast", broadcast),
-        Route(.POST, "/v2/signal-subscriptions/search") { try await $0.search(.signalSubscription) },
+        Route.search("/v2/signal-subscriptions/search", .signalSubscription),
     ]
 
     @Sendable

@@ -7,7 +7,7 @@ enum UnsupportedRoutes {
         operation.methods.map { method in
             Route(method, operation.path, body: .ignored) { _ in
                 throw Problem.unsupported("\(method.rawValue) \(operation.path)")
-            }.needing(.login)
+            }.needing(.login).described(.unlisted)
         }
     }
 

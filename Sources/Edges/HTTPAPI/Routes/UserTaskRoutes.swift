@@ -8,8 +8,8 @@ enum UserTaskRoutes {
     private static let scopeLimit = 200
 
     static let routes = [
-        Route(.POST, "/v2/user-tasks/search") { try await $0.search(.userTask) },
-        Route(.GET, "/v2/user-tasks/{userTaskKey}") { try await $0.row(.userTask, key: "userTaskKey") },
+        Route.search("/v2/user-tasks/search", .userTask),
+        Route.row("/v2/user-tasks/{userTaskKey}", .userTask),
         Route(.PATCH, "/v2/user-tasks/{userTaskKey}", update),
         Route(.POST, "/v2/user-tasks/{userTaskKey}/assignment", assign),
         Route(.DELETE, "/v2/user-tasks/{userTaskKey}/assignee", unassign),

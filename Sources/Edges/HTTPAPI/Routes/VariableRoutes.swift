@@ -4,7 +4,7 @@ import ProcessEngine
 /// Variables.
 enum VariableRoutes {
     static let routes = [
-        Route(.POST, "/v2/variables/search", query: ["truncateValues"]) { try await $0.search(.variable) },
-        Route(.GET, "/v2/variables/{variableKey}") { try await $0.row(.variable, key: "variableKey") },
+        Route.search("/v2/variables/search", .variable, query: ["truncateValues"]),
+        Route.row("/v2/variables/{variableKey}", .variable),
     ]
 }

@@ -10,7 +10,9 @@ extension Call {
     ) async throws -> Value {
         let consistency = try self.consistency()
         do {
-            guard let access, !access.isAdministrator else { return try await query(self.backend.queries, consistency) }
+            guard let access, !access.isAdministrator, !self.seesAll else {
+                return try await query(self.backend.queries, consistency)
+            }
             let visible = VisibleQueries(all: self.backend.queries, access: access, itemPermission: self.itemPermission)
             return try await query(visible, consistency)
         } catch let error as QueryError {

@@ -36,7 +36,7 @@ struct FilterCondition {
 
     private static func list(_ names: [String]) -> String { names.map { "'\($0)'" }.joined(separator: ", ") }
 
-    private var allowedOperators: [String] {
+    var allowedOperators: [String] {
         switch self.type {
         case .key: ["$eq", "$neq", "$exists", "$in", "$notIn"]
         case .integer, .date: ["$eq", "$neq", "$exists", "$gt", "$gte", "$lt", "$lte", "$in"]

@@ -40,7 +40,10 @@ extension SearchFilter {
             case .like:
                 guard case .text(let text) = value, case .text(let pattern)? = values.first else { return false }
                 return Self.matches(Array(text.unicodeScalars), pattern)
-            case .less, .lessOrEqual, .greater, .greaterOrEqual: return false
+            case .less, .lessOrEqual, .greater, .greaterOrEqual:
+                guard value != .null, let bound = values.first else { return false }
+                if value.isSame(as: bound) { return comparison == .lessOrEqual || comparison == .greaterOrEqual }
+                return value.precedes(bound) == (comparison == .less || comparison == .lessOrEqual)
             }
         }
     }

@@ -1,6 +1,8 @@
+import Authentication
 import Gateway
 import Identity
 import Logging
+import NIOCore
 import NIOHTTP1
 
 /// Finds a request's operation, runs it, renders what it throws, counts and logs.
@@ -10,6 +12,7 @@ struct APIResponder: Sendable {
     let logger: Logger
     /// By the position of the route.
     private let audited: [AuditedRoute]
+    private let addressRates = RateLimiter()
 
     init(table: RouteTable, backend: Backend, logger: Logger) {
         self.table = table
@@ -65,6 +68,8 @@ struct APIResponder: Sendable {
             if self.table.routes[route].readsState, await self.backend.status.doubt() != nil {
                 response.fields.append(Self.doubtField)
             }
+            response = self.bounded(response, to: call, isRead: self.table.routes[route].isRead)
+            if response.status == 429 { response.fields.append(("Retry-After", "1")) }
         case .wrongMethod(let allowed):
             let detail =
                 "Expected \(allowed.joined(separator: " or ")) for \(Problem.quoted(path)), "
@@ -86,6 +91,36 @@ struct APIResponder: Sendable {
         return response
     }
 
+    /// Has a response count against what the server holds for its clients: a feed as a long wait, a large body by its
+    /// bytes. What a command came to is told even where there is no room: it cannot be asked for again.
+    private func bounded(_ response: Response, to call: Call, isRead: Bool) -> Response {
+        var response = response
+        if let feed = response.feed {
+            guard let wait = call.client.seat.beginWait() else {
+                return Problem.tooManyWaits.response(path: String(call.request.target.path))
+            }
+            response.feed = { write in
+                await feed(write)
+                withExtendedLifetime(wait) {}
+            }
+        } else if let count = response.body?.readableBytes, count > BodyRoom.freeBytes {
+            let share = BodyRoom.Share(of: self.backend.rooms.forAnswers(to: call.client.peer))
+            guard share.grow(to: count) || !isRead else {
+                return Problem.noRoomForAnswer.response(path: String(call.request.target.path))
+            }
+            response.share = share
+        }
+        return response
+    }
+
+    /// Health checks are not counted: a proxy sends them from the same address as everybody's requests.
+    private func checkRate(of peer: Peer, _ route: Route) throws(Problem) {
+        guard let rate = self.backend.configuration.limits.addressRate,
+            !OperationRoutes.healthPaths.contains(route.pattern), !self.addressRates.admits(peer.network, rate: rate)
+        else { return }
+        throw .tooMany("Expected at most \(rate) requests a second from the address \(peer.address), but got more")
+    }
+
     /// On a server with login: the same, with its entry in the audit log.
     private func response(to call: Call, at position: Int, through gate: Gatekeeper) async -> Response {
         let (note, audited) = (AuditNote(), self.audited[position])
@@ -97,7 +132,6 @@ struct APIResponder: Sendable {
             let isBrowser = call.request.headers.contains(name: "X-Requested-With")
             response.fields.append(("WWW-Authenticate", isBrowser ? "Bearer" : #"Basic realm="Thalweg", Bearer"#))
         }
-        if response.status == 429 { response.fields.append(("Retry-After", "1")) }
         guard let entry = note.entry(audited, call, status: response.status) else { return response }
         gate.audit.add(entry, isFolded: audited.isFolded || AuditNote.hasFailed(response.status))
         if entry.trail == .administration { await gate.audit.settle() }
@@ -107,6 +141,7 @@ struct APIResponder: Sendable {
     private func response(to call: Call, _ route: Route) async -> Response {
         var call = call
         do {
+            try self.checkRate(of: call.client.peer, route)
             try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
             if let gate = self.backend.gate {

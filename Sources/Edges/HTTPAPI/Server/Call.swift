@@ -17,6 +17,8 @@ final class Backend: Sendable {
     let secrets: SecretChecker
     let configuration: HTTPAPIConfiguration
     let metrics: HTTPMetrics
+    let usage: UsageMeter
+    let rooms: BodyRooms
 
     init(
         commands: any CommandGateway,
@@ -39,6 +41,8 @@ final class Backend: Sendable {
         self.secrets = gate?.secrets ?? SecretChecker()
         self.configuration = configuration
         self.metrics = metrics
+        self.usage = UsageMeter(queries: queries)
+        self.rooms = BodyRooms(configuration.limits, hasLogin: gate != nil)
     }
 }
 
@@ -55,6 +59,8 @@ struct Call: Sendable {
     var note: AuditNote?
     /// See `narrowed(to:)`.
     var itemPermission: Permission?
+    /// See `seeingAll`.
+    var seesAll = false
 
     private static let keyLengthLimit = 25
 
@@ -188,13 +194,20 @@ extension Call {
         _ command: Command,
         options: RequestOptions
     ) async throws(Problem) -> Answer {
+        let (commands, signed) = (self.backend.commands, self.signed(command))
+        return try await self.wait(for: command) { await commands.submit(signed, options: options) }
+    }
+
+    /// The same, where `outcome` sends the command.
+    func wait(
+        for command: Command,
+        _ outcome: @escaping @Sendable () async -> RequestOutcome
+    ) async throws(Problem) -> Answer {
+        guard let leave = self.client.seat.beginWait() else { throw .tooManyWaits }
+        defer { withExtendedLifetime(leave) {} }
         let outcome: RequestOutcome? = await self.client.whilePresent {
-            guard let caller, let gate = self.backend.gate else {
-                return await self.backend.commands.submit(command, options: options)
-            }
-            return await gate.whileAdmitted(caller) {
-                await self.backend.commands.submit(self.signed(command), options: options)
-            }
+            guard let caller, let gate = self.backend.gate else { return await outcome() }
+            return await gate.whileAdmitted(caller, outcome)
         }
         if case .unknown(_, let instance?)? = outcome { self.note?.set(entity: instance.description) }
         guard let outcome else {

@@ -1,9 +1,7 @@
-import Authentication
-import NIOCore
 import Synchronization
 
 /// Whether a connection's client is still there, so that a long wait can end when it has gone or when the server shuts
-/// down. HTTP/1.1 works on one request a connection at a time, so at most one waits.
+/// down. A connection of HTTP/1.1 and a stream of HTTP/2 have one request at a time, so at most one waits.
 final class ClientPresence: Sendable {
     private struct State {
         var hasLeft = false
@@ -13,22 +11,12 @@ final class ClientPresence: Sendable {
     }
 
     private let state = Mutex(State())
-    let proof = ConnectionProof()
-    /// Whether a request on this connection has had valid credentials.
-    let wasAdmitted = Atomic(false)
-    /// The client's IP address; empty on a server without login.
-    let address: String
-    /// What failed logins are counted by: the address, or for IPv6 its first half, which one customer has all of.
-    let network: String
+    let peer: Peer
+    let seat: Seats.Seat
 
-    init(peer: SocketAddress? = nil) {
-        self.address = peer?.ipAddress ?? ""
-        guard case .v6(let socket)? = peer, !self.address.contains(".") else {
-            self.network = self.address
-            return
-        }
-        // In a sockaddr_in6 the address follows family, port and flow label.
-        self.network = withUnsafeBytes(of: socket.address) { Base64.encode(Array($0[8..<16])) }
+    init(peer: Peer, seat: Seats.Seat) {
+        self.peer = peer
+        self.seat = seat
     }
 
     /// Says which task works on the connection's request; nil when it has ended.

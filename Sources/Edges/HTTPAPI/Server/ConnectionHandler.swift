@@ -2,13 +2,14 @@ import NIOCore
 import NIOHTTP1
 
 /// Works on one connection's requests, one after the other: collects a request, has one task work on it, and writes the
-/// response at once. What is pipelined behind it waits, and nothing more is read while something waits.
+/// response at once. What is pipelined behind it waits, and nothing more is read while something waits. A stream of
+/// HTTP/2 is served like a connection with one request.
 final class ConnectionHandler: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = HTTPServerResponsePart
     typealias OutboundOut = HTTPServerResponsePart
 
-    private enum Phase {
+    enum Phase {
         /// Between two requests.
         case idle
         case receiving
@@ -19,7 +20,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     /// What came while a request was worked on.
-    private enum Waiting {
+    enum Waiting {
         case part(HTTPServerRequestPart)
         case malformed(status: Int)
     }
@@ -28,59 +29,66 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private static let waitingLimit = 16_384
 
     private let responder: APIResponder
-    private let limits: HTTPAPIConfiguration.Limits
-    private let date: DateHeader
-    private let client: ClientPresence
-    private let executor: LoopExecutor
-    private let ended: EventLoopPromise<Void>
+    let date: DateHeader
+    let client: ClientPresence
+    let isStream: Bool
+    let idleness: IdleWatch
+    let executor: LoopExecutor
+    let ended: EventLoopPromise<Void>
 
-    private var context: ChannelHandlerContext?
-    private var phase = Phase.idle
-    private var incoming: IncomingRequest?
-    private var waiting = CircularBuffer<Waiting>(initialCapacity: 0)
+    var context: ChannelHandlerContext?
+    var phase = Phase.idle {
+        didSet { if (oldValue == .working) != (phase == .working) { client.seat.set(isWorking: phase == .working) } }
+    }
+    var incoming: IncomingRequest?
+    var waiting = CircularBuffer<Waiting>(initialCapacity: 0)
     /// Counts requests.
-    private var number: UInt64 = 0
+    var number: UInt64 = 0
     /// The current request is answered on a connection that stays open, over this version, and with a body.
-    private var keepsAlive = true
-    private var isOldVersion = false
-    private var wantsBody = true
+    var keepsAlive = true
+    var isOldVersion = false
+    var wantsBody = true
     /// The end of the current request has not come yet.
-    private var isRequestOpen = false
-    private var isTaskRunning = false
+    var isRequestOpen = false
+    var isTaskRunning = false
     private var isTakingWaiting = false
-    private var isReadHeld = false
+    var isReadHeld = false
     /// The client has closed its half.
-    private var isInputEnded = false
-    private var isQuiescing = false
+    var isInputEnded = false
+    var isQuiescing = false
     /// The client may still be sending when the last response goes out.
-    private var mustLinger = false
-    private var isLastWritten = false
-    private var lastActivity = NIODeadline.now()
-    private var idleTimer: Scheduled<Void>?
+    var mustLinger = false
+    var isLastWritten = false
     /// Runs out when a body takes too long, and after the last response.
-    private var patience: Scheduled<Void>?
+    var patience: Scheduled<Void>?
 
     init(
         responder: APIResponder,
-        limits: HTTPAPIConfiguration.Limits,
         date: DateHeader,
         client: ClientPresence,
-        loop: any EventLoop,
+        isStream: Bool,
         ended: EventLoopPromise<Void>
     ) {
         self.responder = responder
-        self.limits = limits
         self.date = date
         self.client = client
-        self.executor = LoopExecutor(loop)
+        self.isStream = isStream
+        self.idleness = IdleWatch(limit: responder.backend.configuration.limits.idleTimeout)
+        self.executor = LoopExecutor(ended.futureResult.eventLoop)
         self.ended = ended
     }
+
+    var limits: HTTPAPIConfiguration.Limits { self.responder.backend.configuration.limits }
 
     // MARK: Events
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        self.watchIdleness(context, for: TimeAmount(self.limits.idleTimeout))
+        self.idleness.start(
+            on: context.eventLoop,
+            isBusy: { self.phase == .working },
+            expire: { self.context?.close(promise: nil) }
+        )
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
@@ -160,9 +168,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     private func close() {
         self.phase = .closed
-        self.idleTimer?.cancel()
+        self.idleness.stop()
         self.patience?.cancel()
-        self.idleTimer = nil
         self.patience = nil
         self.waiting.removeAll()
         self.incoming = nil
@@ -175,13 +182,14 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private func take(_ part: HTTPServerRequestPart, _ context: ChannelHandlerContext) {
         switch part {
         case .head(let head):
-            self.lastActivity = .now()
+            self.idleness.touch()
             self.phase = .receiving
             self.isRequestOpen = true
-            let share = self.responder.backend.gate?.share(for: self.client)
-            self.incoming = IncomingRequest(head, target: self.responder.target(of: head), share: share)
+            if let status = head.refusal { return self.refuseMalformed(status, context) }
+            let (head, room) = (head.inOriginForm, self.responder.backend.rooms.forRequests(of: self.client.peer))
+            self.incoming = IncomingRequest(head, target: self.responder.target(of: head), room: room)
         case .body(let bytes):
-            self.lastActivity = .now()
+            self.idleness.touch()
             if let problem = self.incoming?.append(bytes) { self.work(refusing: problem, context) }
         case .end:
             self.isRequestOpen = false
@@ -193,7 +201,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private func drop(_ part: HTTPServerRequestPart, _ context: ChannelHandlerContext) {
         guard case .end = part else { return }
         self.isRequestOpen = false
-        if self.phase == .closing, self.isLastWritten { context.close(promise: nil) }
+        if self.phase == .closing, self.isLastWritten, !self.isStream { context.close(promise: nil) }
     }
 
     private func wait(_ part: Waiting, _ context: ChannelHandlerContext) {
@@ -205,7 +213,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     /// Goes on with what waits, as far as the client reads its responses.
-    private func takeWaiting(_ context: ChannelHandlerContext) {
+    func takeWaiting(_ context: ChannelHandlerContext) {
         guard !self.isTakingWaiting else { return }
         self.isTakingWaiting = true
         while self.phase == .idle && context.channel.isWritable || self.phase == .receiving,
@@ -258,8 +266,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.phase = .working
         // The decoder reads nothing behind a request that asks for another protocol; it is answered in this one.
         let asksForUpgrade = incoming.head.headers.contains(name: "Upgrade")
-        self.keepsAlive = incoming.head.isKeepAlive && problem == nil && !asksForUpgrade
-        self.isOldVersion = incoming.head.version != .http1_1
+        self.keepsAlive = incoming.head.isKeepAlive && problem == nil && !asksForUpgrade && !self.isStream
+        self.isOldVersion = incoming.head.version != .http1_1 && !self.isStream
         self.wantsBody = incoming.head.method != .HEAD
         self.number &+= 1
         self.isTaskRunning = true
@@ -277,121 +285,5 @@ final class ConnectionHandler: ChannelDuplexHandler {
             }
         }
         if self.isTaskRunning, self.number == number { client.working(task) }
-    }
-
-    // MARK: Responses
-
-    private func answer(_ response: Response) {
-        self.isTaskRunning = false
-        self.client.working(nil)
-        guard self.phase == .working, let context else {
-            if self.phase == .closed { self.ended.succeed() }
-            return
-        }
-        self.lastActivity = .now()
-        if response.feed != nil { return self.stream(response, context) }
-        let isLast = !self.keepsAlive || self.isQuiescing || self.isInputEnded && self.waiting.isEmpty
-        self.mustLinger = self.isRequestOpen
-        self.write(response, isLast: isLast, context)
-        if !isLast { self.takeWaiting(context) }
-    }
-
-    /// Writes a response that has a feed, as the last one of this connection. A slow client is cut off.
-    private func stream(_ response: Response, _ context: ChannelHandlerContext) {
-        var head = response.head(date: self.date.text, connection: "close")
-        // In this version the end of the connection ends the body, so there are no chunks.
-        if self.isOldVersion || !self.wantsBody { head.version = .http1_0 }
-        context.writeAndFlush(Self.wrapOutboundOut(.head(head)), promise: nil)
-        guard self.wantsBody else { return self.writeLast(.end(nil), context) }
-        let (client, channel) = (self.client, context.channel)
-        let task = Task(executorPreference: self.executor) {
-            await client.whilePresent {
-                await response.feed? { text in
-                    guard channel.isWritable else { return channel.close(promise: nil) }
-                    channel.writeAndFlush(OutboundOut.body(.byteBuffer(ByteBuffer(string: text))), promise: nil)
-                }
-            }
-            channel.writeAndFlush(OutboundOut.end(nil), promise: nil)
-            channel.close(promise: nil)
-        }
-        client.working(task)
-    }
-
-    /// Answers what is no request, as the last one of this connection.
-    private func refuseMalformed(_ status: Int, _ context: ChannelHandlerContext) {
-        self.incoming = nil
-        self.wantsBody = true
-        self.mustLinger = true
-        self.write(Response(status: status), isLast: true, context)
-    }
-
-    private func write(_ response: Response, isLast: Bool, _ context: ChannelHandlerContext) {
-        let connection = isLast ? "close" : self.isOldVersion ? "keep-alive" : nil
-        let head = response.head(date: self.date.text, connection: connection)
-        context.write(Self.wrapOutboundOut(.head(head)), promise: nil)
-        if let body = response.body, self.wantsBody {
-            context.write(Self.wrapOutboundOut(.body(.byteBuffer(body))), promise: nil)
-        }
-        guard isLast else {
-            self.phase = .idle
-            context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
-            return
-        }
-        self.writeLast(.end(nil), context)
-    }
-
-    /// Closes the connection once the client has taken all responses.
-    private func closeWhenWritten(_ context: ChannelHandlerContext) {
-        self.incoming = nil
-        // Nothing has been answered, and TLS may hold every write back for a handshake that never comes.
-        guard self.number > 0 else {
-            self.phase = .closing
-            return context.close(promise: nil)
-        }
-        // Nothing but a mark behind what is on its way.
-        self.writeLast(.body(.byteBuffer(ByteBuffer())), context)
-    }
-
-    private func writeLast(_ part: HTTPServerResponsePart, _ context: ChannelHandlerContext) {
-        self.phase = .closing
-        self.waiting.removeAll()
-        self.patience?.cancel()
-        self.patience = nil
-        let written = context.eventLoop.makePromise(of: Void.self)
-        written.futureResult.assumeIsolated().whenComplete { _ in self.wroteLast() }
-        context.writeAndFlush(Self.wrapOutboundOut(part), promise: written)
-    }
-
-    /// Closes the connection. Whoever still sends would lose the response by that, so this half closes first then.
-    private func wroteLast() {
-        guard self.phase == .closing, let context else { return }
-        self.isLastWritten = true
-        guard self.mustLinger, !self.isInputEnded else {
-            context.close(promise: nil)
-            return
-        }
-        context.close(mode: .output, promise: nil)
-        self.patience = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(self.limits.bodyTimeout)) {
-            self.context?.close(promise: nil)
-        }
-        if self.isReadHeld {
-            self.isReadHeld = false
-            context.read()
-        }
-    }
-
-    // MARK: Idleness
-
-    private func watchIdleness(_ context: ChannelHandlerContext, for time: TimeAmount) {
-        self.idleTimer = context.eventLoop.assumeIsolated().scheduleTask(in: time) {
-            guard let context = self.context, self.phase != .closed else { return }
-            let limit = TimeAmount(self.limits.idleTimeout)
-            if self.phase == .working {
-                self.watchIdleness(context, for: limit)
-                return
-            }
-            let rest = self.lastActivity + limit - .now()
-            if rest > .zero { self.watchIdleness(context, for: rest) } else { context.close(promise: nil) }
-        }
     }
 }

@@ -2,51 +2,52 @@ import HummingbirdCore
 import Logging
 import NIOCore
 import NIOHTTP1
+import NIOHTTP2
 import NIOSSL
 
 /// Sets up each connection that Hummingbird's server accepts, and waits for its end.
-struct HTTPConnections: ServerChildChannel {
+final class HTTPConnections: ServerChildChannel {
     /// One connection.
     struct Value: ServerChildChannelValue {
         let channel: any Channel
-        fileprivate let client: ClientPresence
+        /// Nil for one that was turned away.
+        fileprivate let client: ClientPresence?
         /// Succeeds when the connection is closed and nothing works for it any more.
         fileprivate let ended: EventLoopFuture<Void>
     }
 
-    let responder: APIResponder
-    let limits: HTTPAPIConfiguration.Limits
-    let date = DateHeader()
+    /// Closes a connection or a stream for which there is no seat.
+    private final class TurnAway: ChannelInboundHandler {
+        typealias InboundIn = NIOAny
+
+        func channelActive(context: ChannelHandlerContext) { context.close(promise: nil) }
+    }
+
+    private let responder: APIResponder
+    private let limits: HTTPAPIConfiguration.Limits
+    private let date = DateHeader()
+    private let seats: Seats
+
+    init(responder: APIResponder, limits: HTTPAPIConfiguration.Limits) {
+        self.responder = responder
+        self.limits = limits
+        self.seats = Seats(total: limits.connectionCount, perAddress: limits.connectionsPerAddress)
+    }
 
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
         channel.eventLoop.makeCompletedFuture {
-            if let tls = self.responder.backend.configuration.tls {
-                try channel.pipeline.syncOperations.addHandler(tls.makeHandler())
+            guard let (client, ended) = try self.seat(channel, of: Peer(channel.remoteAddress)) else {
+                return Value(channel: channel, client: nil, ended: channel.closeFuture)
             }
-            var decoderLimits = NIOHTTPDecoderLimitConfiguration()
-            decoderLimits.maxHeaderFieldSize = self.limits.headerBytes
-            decoderLimits.maxHeaderListSize = self.limits.headerBytes
-            decoderLimits.maxHeaderFieldCount = self.limits.headerCount
-            // Pipelining and errors are the handler's, and all header fields of responses are our own.
-            try channel.pipeline.syncOperations.configureHTTPServerPipeline(
-                withPipeliningAssistance: false,
-                withErrorHandling: false,
-                withOutboundHeaderValidation: false,
-                withEncoderConfiguration: .init(),
-                withDecoderLimitConfiguration: decoderLimits
-            )
-            let client = ClientPresence(peer: self.responder.backend.gate == nil ? nil : channel.remoteAddress)
-            let ended = channel.eventLoop.makePromise(of: Void.self)
-            try channel.pipeline.syncOperations.addHandler(
-                ConnectionHandler(
-                    responder: self.responder,
-                    limits: self.limits,
-                    date: self.date,
-                    client: client,
-                    loop: channel.eventLoop,
-                    ended: ended
-                )
-            )
+            if let tls = self.responder.backend.configuration.tls {
+                let limit = min(self.limits.handshakeTimeout, self.limits.idleTimeout)
+                let handshake = HandshakeHandler(limit: limit, ended: ended) { isHTTP2 in
+                    try isHTTP2 ? self.serveHTTP2(channel, client, ended) : self.serveHTTP1(channel, client, ended)
+                }
+                try channel.pipeline.syncOperations.addHandlers(tls.makeHandler(), PacedWrites(), handshake)
+            } else {
+                try self.serveHTTP1(channel, client, ended)
+            }
             return Value(channel: channel, client: client, ended: ended.futureResult)
         }
     }
@@ -56,8 +57,87 @@ struct HTTPConnections: ServerChildChannel {
             // It never fails.
             try? await value.ended.get()
         } onCancel: {
-            value.client.abandon()
+            value.client?.abandon()
             value.channel.close(promise: nil)
+        }
+    }
+
+    /// Finds a seat for a connection or a stream, which it keeps until the promise succeeds.
+    ///
+    /// - Returns: nil if it is turned away.
+    private func seat(_ channel: any Channel, of peer: Peer, within parent: Seats.Seat? = nil) throws
+        -> (ClientPresence, EventLoopPromise<Void>)?
+    {
+        guard let seat = self.seats.take(for: peer.network, within: parent, cutOff: { channel.cutOff() }) else {
+            try channel.pipeline.syncOperations.addHandler(TurnAway())
+            return nil
+        }
+        let ended = channel.eventLoop.makePromise(of: Void.self)
+        ended.futureResult.whenComplete { _ in seat.giveUp() }
+        return (ClientPresence(peer: peer, seat: seat), ended)
+    }
+
+    private func handler(_ client: ClientPresence, _ ended: EventLoopPromise<Void>, isStream: Bool) -> ConnectionHandler
+    {
+        ConnectionHandler(responder: self.responder, date: self.date, client: client, isStream: isStream, ended: ended)
+    }
+
+    private func serveHTTP1(_ channel: any Channel, _ client: ClientPresence, _ ended: EventLoopPromise<Void>) throws {
+        var decoderLimits = NIOHTTPDecoderLimitConfiguration()
+        decoderLimits.maxHeaderFieldSize = self.limits.headerBytes
+        decoderLimits.maxHeaderListSize = self.limits.headerBytes
+        decoderLimits.maxHeaderFieldCount = self.limits.headerCount
+        // Pipelining and errors are the handler's, and all header fields of responses are our own.
+        try channel.pipeline.syncOperations.configureHTTPServerPipeline(
+            withPipeliningAssistance: false,
+            withErrorHandling: false,
+            withOutboundHeaderValidation: false,
+            withEncoderConfiguration: .init(),
+            withDecoderLimitConfiguration: decoderLimits
+        )
+        try channel.pipeline.syncOperations.addHandler(self.handler(client, ended, isStream: false))
+    }
+
+    /// See decision 111.
+    private func serveHTTP2(_ channel: any Channel, _ client: ClientPresence, _ ended: EventLoopPromise<Void>) throws {
+        var connection = NIOHTTP2Handler.ConnectionConfiguration()
+        connection.initialSettings = [
+            HTTP2Setting(parameter: .maxConcurrentStreams, value: self.limits.streamCount),
+            HTTP2Setting(parameter: .maxHeaderListSize, value: self.limits.headerBytes),
+        ]
+        var stream = NIOHTTP2Handler.StreamConfiguration()
+        stream.streamResetFrameRateLimit.maximumCount = 2 * self.limits.streamCount
+        // As for a socket: a feed whose client lags by more is cut off.
+        (stream.outboundBufferSizeLowWatermark, stream.outboundBufferSizeHighWatermark) = (32 << 10, 64 << 10)
+        let streams = NIOLoopBound(
+            StreamsHandler(idleTimeout: self.limits.idleTimeout, ended: ended),
+            eventLoop: channel.eventLoop
+        )
+        _ = try channel.pipeline.syncOperations.configureHTTP2Pipeline(
+            mode: .server,
+            connectionConfiguration: connection,
+            streamConfiguration: stream
+        ) { stream in
+            stream.eventLoop.makeCompletedFuture {
+                let id = try stream.syncOptions?.getOption(HTTP2StreamChannelOptions.streamID) ?? .rootStream
+                guard let (own, ended) = try self.seat(stream, of: client.peer, within: client.seat) else { return }
+                streams.value.add(id, until: ended.futureResult)
+                try stream.pipeline.syncOperations.addHandlers(
+                    HTTP2FramePayloadToHTTP1ServerCodec(),
+                    self.handler(own, ended, isStream: true)
+                )
+            }
+        }
+        try channel.pipeline.syncOperations.addHandler(streams.value)
+    }
+}
+
+extension Channel {
+    /// Closes without the goodbye of TLS, which would keep the socket for as long as the client does not answer it.
+    func cutOff() {
+        self.eventLoop.execute {
+            let tls = try? self.pipeline.syncOperations.context(handlerType: NIOSSLServerHandler.self)
+            if let tls { tls.close(promise: nil) } else { self.close(promise: nil) }
         }
     }
 }

@@ -7,10 +7,11 @@ struct IncomingRequest {
     let target: Target
     private var body: [UInt8] = []
     private var count = 0
-    private let share: StrangerBodies.Share?
+    private let room: BodyRoom
+    private var share: BodyRoom.Share?
 
-    init(_ head: HTTPRequestHead, target: Target, share: StrangerBodies.Share?) {
-        self.share = share
+    init(_ head: HTTPRequestHead, target: Target, room: BodyRoom) {
+        self.room = room
         self.head = head
         self.target = target
     }
@@ -34,6 +35,7 @@ struct IncomingRequest {
         guard !isOverflow, count <= self.target.bodyLimit else { return .tooLarge(limit: self.target.bodyLimit) }
         self.count = count
         guard self.target.keepsBody else { return nil }
+        if self.share == nil, count > BodyRoom.freeBytes { self.share = BodyRoom.Share(of: self.room) }
         guard self.share?.grow(to: count) ?? true else { return .noRoomForBody }
         if self.body.isEmpty {
             // Most bodies come in one piece.
@@ -54,7 +56,34 @@ struct IncomingRequest {
             target: self.target,
             headers: self.head.headers,
             body: refusal == nil ? self.body : [],
-            refusal: refusal
+            refusal: refusal,
+            share: refusal == nil ? self.share : nil
         )
+    }
+}
+
+extension HTTPRequestHead {
+    /// The status that refuses a head which a proxy might have understood in another way; nil if it is plain.
+    var refusal: Int? {
+        let hosts = self.headers["Host"].count
+        // RFC 9112, sections 3.2 and 6.1.
+        guard hosts == 1 || hosts == 0 && self.version == .http1_0 else { return 400 }
+        let codings = self.headers["Transfer-Encoding"]
+        guard !codings.isEmpty else { return nil }
+        if self.version == .http1_0 { return 400 }
+        return codings.count == 1 && codings[0].lowercased() == "chunked" ? nil : 501
+    }
+
+    /// The same with a path as its target. A target that is a whole URL says the host (RFC 9112, section 3.2.2).
+    var inOriginForm: HTTPRequestHead {
+        guard self.uri.utf8.first != UInt8(ascii: "/"),
+            let scheme = ["http://", "https://"].first(where: { self.uri.prefix($0.count).lowercased() == $0 })
+        else { return self }
+        let rest = self.uri.dropFirst(scheme.count)
+        let host = rest.prefix { $0 != "/" && $0 != "?" }
+        var head = self
+        head.headers.replaceOrAdd(name: "Host", value: String(host))
+        head.uri = (rest[host.endIndex...].first == "/" ? "" : "/") + rest[host.endIndex...]
+        return head
     }
 }

@@ -21,6 +21,8 @@ struct Request: Sendable {
     let body: [UInt8]
     /// Why the rest of the body was not read; nil if it is complete.
     let refusal: Problem?
+    /// Keeps the room of a large body for as long as the request lives.
+    var share: BodyRoom.Share?
 
     /// A header field's value; several fields of one name are one list (RFC 9110, section 5.3). Nil if there is none.
     func header(_ name: String) -> String? {

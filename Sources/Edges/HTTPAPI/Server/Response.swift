@@ -11,6 +11,8 @@ struct Response: Sendable {
     var body: ByteBuffer?
     /// In place of a body: writes one piece by piece, until it returns or its task is cancelled.
     var feed: (@Sendable (_ write: @Sendable (String) -> Void) async -> Void)?
+    /// Keeps the room of a large body until it is written.
+    var share: BodyRoom.Share?
 
     /// The head as it goes to the client.
     ///
@@ -18,9 +20,18 @@ struct Response: Sendable {
     /// - Parameter connection: the value of the field `Connection`; nil leaves it to what the version means.
     func head(date: String, connection: String?) -> HTTPResponseHead {
         var headers = HTTPHeaders()
-        headers.reserveCapacity(5 + self.fields.count)
+        headers.reserveCapacity(7 + self.fields.count)
         if let contentType { headers.add(name: "Content-Type", value: contentType) }
         for (name, value) in self.fields { headers.add(name: name, value: value) }
+        if let contentType {
+            func addUnlessSet(_ name: String, _ value: String) {
+                if !self.fields.contains(where: { $0.name == name }) { headers.add(name: name, value: value) }
+            }
+            addUnlessSet("X-Content-Type-Options", "nosniff")
+            addUnlessSet("Cache-Control", "no-store")
+            // A deployed file may have a script in it, which a browser would run with the session of who opens it.
+            if !contentType.hasSuffix("json") { addUnlessSet("Content-Security-Policy", "default-src 'none'; sandbox") }
+        }
         if self.status != 204, self.feed == nil {
             headers.add(name: "Content-Length", value: "\(self.body?.readableBytes ?? 0)")
         }

@@ -19,11 +19,15 @@ struct Route: Sendable {
     let body: BodyUse
     /// Names that the query of the request's target may have; nil lets any pass.
     let queryParameters: [String]?
+    /// Whether it changes nothing, so that it can be asked again.
+    let isRead: Bool
     /// Whether the answer shows what is in the state.
     let readsState: Bool
     let handler: Handler
     /// What a server with login asks of callers; see `RouteNeed`.
     var need: RouteNeed?
+    /// What the description of the API says of it; see `RouteManual`.
+    var manual: RouteManual?
 
     /// - Parameters:
     ///   - body: nil if the method says it.
@@ -38,6 +42,7 @@ struct Route: Sendable {
         self.method = method
         self.pattern = pattern
         let isRead = method == .GET || pattern.hasSuffix("/search")
+        self.isRead = isRead
         self.readsState = isRead && pattern.hasPrefix("/v2/")
         self.queryParameters = pattern.hasPrefix("/v2/") ? (isRead ? ["consistency"] : []) + query : nil
         self.body = body ?? (method == .GET || method == .DELETE ? .ignored : .json)

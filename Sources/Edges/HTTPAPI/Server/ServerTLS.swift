@@ -52,7 +52,7 @@ package final class ServerTLS: Sendable {
         )
         configuration.minimumTLSVersion = .tlsv12
         configuration.cipherSuites = "ECDHE+AESGCM:ECDHE+CHACHA20"
-        configuration.applicationProtocols = ["http/1.1"]
+        configuration.applicationProtocols = ["h2", "http/1.1"]
         // An idle client does not answer the closing alert, and would hold up a shutdown.
         configuration.shutdownTimeout = .seconds(1)
         configuration.trustRoots = .certificates([])

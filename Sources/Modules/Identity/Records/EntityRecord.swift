@@ -68,8 +68,8 @@ package struct EntityRecord: Hashable, Sendable {
     /// What a token of the identity provider must say for a mapping rule to apply.
     package var claimName: String?
     package var claimValue: String?
-    /// How many requests each node takes from the members of a tenant; nil for no limit.
-    package var requestsPerSecond: Int64?
+    /// Of a tenant that was given one.
+    package var quota: TenantQuota?
 
     package init(_ entity: EntityID, title: String? = nil, details: String? = nil) {
         self.entity = entity
@@ -92,6 +92,6 @@ extension EntityRecord: Record {
         try visitor.blob("passwordHash", &passwordHash)
         try visitor.field("claimName", &claimName)
         try visitor.field("claimValue", &claimValue)
-        try visitor.field("requestsPerSecond", &requestsPerSecond)
+        try visitor.field("quota", &quota)
     }
 }

@@ -154,11 +154,17 @@ extension Command.ResolveIncident {
 // MARK: Jobs
 
 extension Command.ActivateJobs {
-    /// Jobs are found by type and tenant, so a grant for only some processes is not enough.
+    /// With a grant for only some processes, the jobs of others are left out when it is executed.
     package func authorize(_ access: Access, in state: any GroupState) throws {
         for tenantID in tenantIDs { try access.require(tenant: tenantID) }
-        guard !access.allows(.work, on: type), !access.allows(.updateInstance) else { return }
-        throw access.refusal("the role 'worker:\(type.prefix(100))' or the permission \(Permission.updateInstance) '*'")
+        guard processIDs(for: access) == [] else { return }
+        throw access.refusal("the role 'worker:\(type.prefix(100))' or the permission \(Permission.updateInstance)")
+    }
+
+    /// The processes whose jobs may be handed to somebody; nil for all.
+    package func processIDs(for access: Access?) -> [String]? {
+        guard let access, !access.allows(.work, on: type) else { return nil }
+        return access.resources(.updateInstance)
     }
 }
 

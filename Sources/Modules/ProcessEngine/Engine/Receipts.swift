@@ -169,7 +169,7 @@ extension Execution {
         -> Answer.ActivatedJob?
     {
         guard let job = try state.job(activation.job), job.state == .activated, job.activations == activation.number,
-            let deadline = job.deadline, deadline > now,
+            let deadline = job.deadline, deadline > now, try isGranted(job, command),
             let element = try state.elementInstance(job.elementInstanceKey),
             let record = try state.processInstance(job.processInstanceKey)
         else { return nil }

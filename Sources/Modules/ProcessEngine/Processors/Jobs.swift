@@ -1,5 +1,6 @@
 import BPMNModel
 import Identifiers
+import Records
 
 extension Execution {
     /// Hands out jobs, those of the highest priority first, and of these the oldest. What the answer, or the events of
@@ -15,7 +16,7 @@ extension Execution {
         while seen < most, hasRoom {
             // Those before are no longer activatable. Of many with long variables only few are looked at.
             let wanted = min(page, most - seen)
-            let found = try state.activatableJobs(type: command.type, tenantIDs: command.tenantIDs, limit: wanted)
+            let found = try activatableJobs(command, limit: wanted)
             for job in found where hasRoom { hasRoom = try activate(job, command, &jobs, &bytesLeft) }
             guard found.count == wanted else { break }
             seen += wanted
@@ -24,6 +25,34 @@ extension Execution {
         transaction.isEmptyHanded = jobs.isEmpty
         return .jobsActivated(jobs)
     }
+
+    /// The first jobs that the requester may have.
+    private func activatableJobs(_ command: Command.ActivateJobs, limit: Int) throws -> [JobRecord] {
+        guard command.processIDs(for: transaction.access) != nil else {
+            return try state.activatableJobs(type: command.type, tenantIDs: command.tenantIDs, limit: limit)
+        }
+        let first = try state.activatableJobs(
+            type: command.type,
+            tenantIDs: command.tenantIDs,
+            limit: Execution.siftedJobs
+        )
+        var granted: [JobRecord] = []
+        for job in first where granted.count < limit {
+            if try isGranted(job, command) { granted.append(job) }
+        }
+        return granted
+    }
+
+    /// Whether the job belongs to a process whose jobs the requester may have.
+    func isGranted(_ job: JobRecord, _ command: Command.ActivateJobs) throws -> Bool {
+        guard let processIDs = command.processIDs(for: transaction.access) else { return true }
+        guard let record = try state.processInstance(job.processInstanceKey) else { return false }
+        let processID = try process(record.definitionKey).definition.processID
+        return processIDs.contains { $0.hasSameBytes(as: processID) }
+    }
+
+    /// Jobs have no index by process: for a grant on some processes, only so many of a type are looked through.
+    private static var siftedJobs: Int { 1_000 }
 
     /// Hands out a job if there is room for it, or makes an incident of it if there never will be.
     ///

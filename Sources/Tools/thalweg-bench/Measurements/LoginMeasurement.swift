@@ -26,12 +26,15 @@ struct LoginMeasurement {
     let clients: Int
     let seconds: Int
 
-    func run(rounds count: Int, _ report: inout Report) throws {
+    /// - Parameter idleCount: connections whose memory is measured.
+    func run(rounds count: Int, idleCount: Int, _ report: inout Report) throws {
         let (authority, server) = (self.folder.newPath("ca"), self.folder.newPath("server"))
         try self.thalweg(["certs", "create-ca", "--out", authority])
         try self.thalweg(
             ["certs", "create-node", "--ca", authority, "--node", "1", "--host", "127.0.0.1", "--out", server]
         )
+        try self.measureIdle(count: idleCount, certificate: server + "/node", &report)
+        guard count > 0 else { return }
         let rounds = try (1...count).map { number in
             Progress.line("round \(number) of \(count)")
             return try self.round(authority: authority + "/ca.pem", certificate: server + "/node")
@@ -47,6 +50,40 @@ struct LoginMeasurement {
         add("guesses.ratio", "created beside them, against alone", .ratio) { $0.besideGuesses / $0.guarded }
         add("tenant", "created by a tenant over its quota of \(Self.quota)", .perSecond) { $0.tenantServed }
         add("tenant.ratio", "created beside it, against alone", .ratio) { $0.besideTenant / $0.guarded }
+    }
+
+    /// The memory of a whole server with so many idle connections.
+    private func measureIdle(count: Int, certificate: String, _ report: inout Report) throws {
+        guard IdleConnections.makeRoom(for: count) else {
+            return report.omit("login.idle", "the limit on open files is below \(2 * count) (ulimit -Hn)")
+        }
+        for (id, tls) in [
+            ("plain", []), ("tls", ["--tls-cert", certificate + ".pem", "--tls-key", certificate + ".key"]),
+        ] {
+            let arguments = tls + ["--max-connections", "\(count)", "--max-connections-per-address", "\(count)"]
+            let server = try self.launcher.start(data: self.folder.newPath("data"), arguments: arguments)
+            defer { server.stop() }
+            let facts = ProcessFacts(processID: server.processID)
+            let before = Double(facts.residentBytes ?? 0)
+            let connections = try IdleConnections(
+                count: count,
+                port: server.port,
+                isEncrypted: !tls.isEmpty,
+                self.folder
+            )
+            let (after, open) = withExtendedLifetime(connections) {
+                (Double(facts.residentBytes ?? 0), facts.openFiles)
+            }
+            guard open >= count else {
+                throw BenchError("Expected \(count) open connections, but the server has closed some")
+            }
+            let title = "memory with \(count) idle connections, \(tls.isEmpty ? "plain" : "TLS")"
+            var measurement = Measurement(id: "login.idle." + id, title: title, value: after / 1e6, unit: .megabytes)
+            measurement.aim = Aim(direction: .atMost, limit: 200)
+            measurement.add("without them", before / 1e6, .megabytes)
+            measurement.add("for each", (after - before) / Double(count), .bytes)
+            report.add(measurement)
+        }
     }
 
     /// Every load gets a new server: one that has more instances already would be slower.

@@ -13,6 +13,9 @@ struct ProcessFacts {
     /// The resident size now, in bytes.
     var residentBytes: Int? { self.status("VmRSS:") }
 
+    /// Files and sockets.
+    var openFiles: Int { Files.names(in: self.folder + "/fd").count }
+
     /// Processor time of all threads in seconds, in user and in kernel mode.
     var processorSeconds: Double {
         // The name in field 2 may hold anything; it ends at the last parenthesis.

@@ -17,7 +17,8 @@ extension FuzzTarget {
             let ada = EntityID(.user, "ada")
             let changes: [ChangeIdentity] = [
                 .create(EntityRecord(ada)), .assign(MemberRecord(ada, of: ReadyRoles.admin)), .revoke(tokenID: "a"),
-                .grant(AuthorizationRecord(ada, "USER", "*", ["READ"])), .setQuota(tenantID: "a", requestsPerSecond: 1),
+                .grant(AuthorizationRecord(ada, "USER", "*", ["READ"])),
+                .setQuota(tenantID: "a", TenantQuota(requestsPerSecond: 1, storedBytes: 2)),
                 .issue(TokenRecord("a", of: "ada", secretHash: [1], at: 2), passwordHash: [3]),
             ]
             return changes.map { change in

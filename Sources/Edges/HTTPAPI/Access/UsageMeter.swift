@@ -1,0 +1,166 @@
+import Gateway
+import Identity
+import ProcessEngine
+import Synchronization
+
+/// Keeps tenants within their quotas of instances and bytes, by figures that it reads from the state now and then
+/// (decision 112). The engine knows nothing of quotas.
+final class UsageMeter: Sendable {
+    private struct Account {
+        /// Nil before the first measurement that worked.
+        var measured: TenantUsage?
+        /// What this node has let in since that measurement began.
+        var admitted = TenantUsage()
+        /// When the last measurement began.
+        var measuredAt: ContinuousClock.Instant?
+        var freshUntil: ContinuousClock.Instant?
+    }
+
+    private struct State {
+        var accounts: [String: Account] = [:]
+        /// Tenants to measure, the one under way first.
+        var line: [String] = []
+    }
+
+    private enum Verdict {
+        case admitted
+        /// The figure says that there is no room; if it is not `isSure`, a new one may say otherwise.
+        case full(TenantUsage, isSure: Bool)
+        case unknown
+    }
+
+    private static let freshness = Duration.seconds(1)
+    private static let shortestRest = Duration.milliseconds(100)
+    /// After a measurement the readers rest so many times as long as it took.
+    private static let restFactor = 9
+    private static let longestRest = Duration.seconds(30)
+    /// How long a request waits for a figure, and how often it looks.
+    private static let patience = Duration.seconds(8)
+    private static let lookInterval = Duration.milliseconds(20)
+
+    private let queries: any QueryGateway
+    private let state = Mutex(State())
+
+    init(queries: any QueryGateway) { self.queries = queries }
+
+    /// Lets in a request that adds so much.
+    ///
+    /// - Throws: 429 if there is no room for it; 503 if that is not known in time.
+    func admit(_ wanted: TenantUsage, to tenantID: String, within quota: TenantQuota) async throws(Problem) {
+        let end = ContinuousClock.now + Self.patience
+        while true {
+            let verdict = self.verdict(wanted, tenantID, quota)
+            switch verdict {
+            case .admitted: return
+            case .full(let usage, isSure: true): throw Self.refusal(wanted, usage, tenantID, quota)
+            case .full, .unknown: break
+            }
+            if await Self.wait(until: end) { continue }
+            if case .full(let usage, _) = verdict { throw Self.refusal(wanted, usage, tenantID, quota) }
+            let detail = "Expected to know what tenant '\(tenantID)' keeps, but it is still being measured; try again"
+            throw Problem(status: 503, title: "RESOURCE_EXHAUSTED", detail: detail)
+        }
+    }
+
+    /// A figure that shows everything that was answered before, or the last one if that takes too long.
+    func usage(of tenantID: String) async -> TenantUsage? {
+        let start = ContinuousClock.now
+        while self.state.withLock({ $0.accounts[tenantID]?.measuredAt }).map({ $0 < start }) ?? true {
+            self.measureSoon(tenantID)
+            guard await Self.wait(until: start + Self.patience) else { break }
+        }
+        return self.state.withLock { $0.accounts[tenantID]?.measured }
+    }
+
+    /// - Returns: false if the time is up, or the task is cancelled.
+    private static func wait(until end: ContinuousClock.Instant) async -> Bool {
+        (try? await Task.sleep(for: Self.lookInterval)) != nil && .now < end
+    }
+
+    private func verdict(_ wanted: TenantUsage, _ tenantID: String, _ quota: TenantQuota) -> Verdict {
+        var needsFigure = true
+        let verdict = self.state.withLock { state -> Verdict in
+            guard let account = state.accounts[tenantID], let freshUntil = account.freshUntil else { return .unknown }
+            let (isFresh, measured) = (ContinuousClock.now < freshUntil, account.measured ?? TenantUsage())
+            if quota.excess(of: wanted, over: measured + account.admitted) == nil {
+                state.accounts[tenantID]?.admitted = account.admitted + wanted
+                needsFigure = !isFresh
+                return .admitted
+            }
+            // What was let in may have ended already, or may never have been carried out.
+            let isSure = isFresh && quota.excess(of: wanted, over: measured) != nil
+            needsFigure = !isSure
+            return .full(isSure ? measured : measured + account.admitted, isSure: isSure)
+        }
+        if needsFigure { self.measureSoon(tenantID) }
+        return verdict
+    }
+
+    private func measureSoon(_ tenantID: String) {
+        let mustStart = self.state.withLock { state in
+            guard !state.line.contains(tenantID) else { return false }
+            state.line.append(tenantID)
+            return state.line.count == 1
+        }
+        if mustStart { Task.detached { await self.measureAll() } }
+    }
+
+    /// Measures one tenant at a time, for as long as any is in line.
+    private func measureAll() async {
+        var next = self.state.withLock { $0.line.first }
+        while let tenantID = next {
+            let (start, before) = (ContinuousClock.now, self.state.withLock { $0.accounts[tenantID]?.admitted })
+            // If a group cannot be read, the old figure stands: the tenant can go on in the others.
+            let usage = try? await self.queries.usage(of: tenantID)
+            let rest = min(max((ContinuousClock.now - start) * Self.restFactor, Self.shortestRest), Self.longestRest)
+            self.state.withLock { state in
+                var account = state.accounts[tenantID] ?? Account()
+                account.measured = usage ?? account.measured
+                account.admitted.runningInstances -= before?.runningInstances ?? 0
+                account.admitted.storedBytes -= before?.storedBytes ?? 0
+                (account.measuredAt, account.freshUntil) = (start, .now + max(Self.freshness, rest))
+                state.accounts[tenantID] = account
+            }
+            try? await Task.sleep(for: rest)
+            next = self.state.withLock { state in
+                state.line.removeFirst()
+                return state.line.first
+            }
+        }
+    }
+
+    private static func refusal(_ wanted: TenantUsage, _ usage: TenantUsage, _ tenantID: String, _ quota: TenantQuota)
+        -> Problem
+    {
+        .tooMany(
+            "Tenant '\(tenantID)' has no room for this: \(quota.excess(of: wanted, over: usage) ?? ""). Wait for "
+                + "instances to end, cancel or delete something, or ask an administrator to raise the quota"
+        )
+    }
+}
+
+extension TenantQuota {
+    /// Which limit would be passed, in words; nil if none. A limit that `wanted` adds nothing to is not looked at.
+    fileprivate func excess(of wanted: TenantUsage, over usage: TenantUsage) -> String? {
+        let total = usage + wanted
+        if let limit = self.runningInstances, wanted.runningInstances > 0, total.runningInstances > limit {
+            return "its quota is \(limit) running instances, and it has \(usage.runningInstances)"
+        }
+        guard let limit = self.storedBytes, wanted.storedBytes > 0, total.storedBytes > limit else { return nil }
+        return "its quota is \(limit) stored bytes, it has \(usage.storedBytes), and this brings \(wanted.storedBytes)"
+    }
+}
+
+extension Call {
+    /// Refuses new work for a tenant that is at its quota. What running instances need in order to end is never
+    /// refused. The size of the request's body stands for the bytes that it will store.
+    func checkQuota(of tenantID: String, startsInstance: Bool) async throws(Problem) {
+        // Who is no member gets 403 from the group, and learns nothing of the tenant here.
+        guard tenantID != defaultTenantID, self.access?.belongs(to: tenantID) == true,
+            let quota = self.backend.identities?.lastKnown[EntityID(.tenant, tenantID)]?.quota,
+            quota.storedBytes != nil || startsInstance && quota.runningInstances != nil
+        else { return }
+        let wanted = TenantUsage(runningInstances: startsInstance ? 1 : 0, storedBytes: Int64(self.request.body.count))
+        try await self.backend.usage.admit(wanted, to: tenantID, within: quota)
+    }
+}

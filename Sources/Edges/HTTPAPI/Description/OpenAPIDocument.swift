@@ -1,0 +1,124 @@
+import JSON
+import NIOCore
+import NIOHTTP1
+
+/// The OpenAPI 3.1 descriptions of what this server does, made from its routes (decision 113).
+struct OpenAPIDocument {
+    static let routes = [
+        Route(.GET, "/v2/openapi.json") { _ in Self.response(Self.compatible) },
+        Route(.GET, "/thalweg/v1/openapi.json") { _ in Self.response(Self.own) },
+    ].map { $0.needing(.login).described(RouteManual("Get this description", gives: .variables)) }
+
+    static let consistency = Shape.words(["linearizable", "stale"])
+
+    private static let compatible = Self.text(
+        "Thalweg: processes, jobs and accounts",
+        version: "2",
+        about: "What Thalweg implements of the REST API of Camunda 8. Its other operations answer 501. Commands on "
+            + "processes take the header field Idempotency-Key: a repeated request with it gets the first answer."
+    ) { $0.hasPrefix("/v2/") }
+
+    private static let own = Self.text(
+        "Thalweg: running a cluster",
+        version: "1",
+        about: "What only Thalweg has: members, placement, alarms, backups, tokens and quotas."
+    ) { !$0.hasPrefix("/v2/") }
+
+    private static let problem = Shape.named(
+        "Problem",
+        ["type title detail instance": .text, "status": .integer, "processInstanceKey?": .key]
+    )
+
+    private var components = JSONObject()
+
+    private static func response(_ text: ByteBuffer) -> Response {
+        Response(status: 200, contentType: "application/json", body: text)
+    }
+
+    private static func text(_ title: String, version: String, about: String, has isPart: (String) -> Bool)
+        -> ByteBuffer
+    {
+        var (document, paths) = (OpenAPIDocument(), JSONObject())
+        for route in HTTPAPI.routes.sorted(by: { $0.name < $1.name }) where isPart(route.pattern) {
+            guard let manual = route.manual, manual.isListed else { continue }
+            var methods = paths[route.pattern]?.objectValue ?? JSONObject()
+            methods.set(route.method.rawValue.lowercased(), document.operation(route, manual))
+            paths.set(route.pattern, .object(methods))
+        }
+        func scheme(_ name: String) -> JSONValue {
+            JSONValue(members: ["type": .string("http"), "scheme": .string(name)])
+        }
+        let whole = JSONValue(members: [
+            "openapi": .string("3.1.0"),
+            "info": JSONValue(members: [
+                "title": .string(title), "version": .string(version),
+                "description": .string(about + " Credentials are needed only by a server that runs with --auth."),
+            ]),
+            "security": .array([JSONValue(members: ["basic": .array([])]), JSONValue(members: ["bearer": .array([])])]),
+            "paths": .object(paths),
+            "components": JSONValue(members: [
+                "securitySchemes": JSONValue(members: ["basic": scheme("basic"), "bearer": scheme("bearer")]),
+                "schemas": .object(document.components),
+            ]),
+        ])
+        return ByteBuffer(bytes: whole.serialized())
+    }
+
+    private mutating func operation(_ route: Route, _ manual: RouteManual) -> JSONValue {
+        let segments = route.pattern.split(separator: "/").drop { ["v2", "thalweg", "v1"].contains($0) }
+        let words = segments.flatMap { ($0.first == "{" ? "by-" + $0 : $0).split { !$0.isLetter } }
+        var operation = JSONObject()
+        operation.set(
+            "operationId",
+            .string(route.method.rawValue.lowercased() + words.map(\.capitalizedFirst).joined())
+        )
+        operation.set("summary", .string(manual.summary))
+        operation.set("tags", .array(segments.prefix(1).map { .string(String($0)) }))
+        if route.need == .open { operation.set("security", .array([])) }
+        operation.set("parameters", .array(self.parameters(route, manual)))
+        if let body = manual.body {
+            let type = route.body == .multipart ? "multipart/form-data" : "application/json"
+            let isRequired = body.properties.contains(where: \.isRequired)
+            let content = self.content(type, body, isRequest: true)
+            operation.set("requestBody", JSONValue(members: ["required": .bool(isRequired), "content": content]))
+        }
+        var responses = JSONObject()
+        for success in manual.successes {
+            var response = JSONObject()
+            response.set("description", .string(HTTPResponseStatus(statusCode: success.status).reasonPhrase))
+            if let type = success.contentType { response.set("content", self.content(type, success.shape)) }
+            responses.set(String(success.status), .object(response))
+        }
+        let failure = JSONValue(members: [
+            "description": .string("Refused or failed. After 504 a change may have been made all the same."),
+            "content": self.content("application/problem+json", Self.problem),
+        ])
+        for statuses in ["4XX", "5XX"] { responses.set(statuses, failure) }
+        operation.set("responses", .object(responses))
+        return .object(operation)
+    }
+
+    private mutating func content(_ type: String, _ shape: Shape, isRequest: Bool = false) -> JSONValue {
+        var content = JSONObject()
+        content.set(type, JSONValue(members: ["schema": shape.schema(isRequest: isRequest, &self.components)]))
+        return .object(content)
+    }
+
+    private mutating func parameters(_ route: Route, _ manual: RouteManual) -> [JSONValue] {
+        let inPath = route.pattern.split(separator: "/").filter { $0.first == "{" }.map { segment in
+            let name = String(segment.dropFirst().dropLast())
+            let shape: Shape = name.hasSuffix("Key") ? .key : name == "nodeId" ? .node : .name
+            return (place: "path", property: Shape.Property(name: name, isRequired: true, shape: shape))
+        }
+        let described = manual.query.properties
+        let declared = (route.queryParameters ?? []).filter { name in !described.contains { $0.name == name } }.map {
+            Shape.Property(name: $0, isRequired: false, shape: $0 == "consistency" ? Self.consistency : .boolean)
+        }
+        return (inPath + (described + declared).map { (place: "query", property: $0) }).map { place, property in
+            JSONValue(members: [
+                "name": .string(property.name), "in": .string(place), "required": .bool(property.isRequired),
+                "schema": property.shape.schema(isRequest: true, &self.components),
+            ])
+        }
+    }
+}

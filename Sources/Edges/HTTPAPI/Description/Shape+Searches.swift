@@ -1,0 +1,97 @@
+import ProcessEngine
+
+/// The shapes of searches and of their rows follow from the views, as what the server accepts and writes does.
+extension Shape {
+    /// A row as `RowWriter` writes it.
+    static func item(_ view: View) -> Shape {
+        let properties = SearchSchema.of(view).items.map { name, source -> (String, Shape) in
+            switch source {
+            case .field(let field, let type): (name, view.fields[field].isNullable ? value(type).orNull : value(type))
+            case .fieldOr: (name, .text)
+            case .text(let text): (name, .words([text]))
+            case .null: (name, .null)
+            }
+        }
+        return .named(view.typeName, Shape(properties))
+    }
+
+    static func page(of item: Shape) -> Shape {
+        let page: Shape = ["totalItems": .integer, "hasMoreTotalItems": .boolean, "startCursor endCursor": text.orNull]
+        return ["items": .list(item), "page": .named("PageInfo", page)]
+    }
+
+    /// A body as `SearchTranslator` reads it.
+    static func search(_ schema: SearchSchema, filter: Shape? = nil) -> Shape {
+        let page: Shape = [
+            "limit?": .integer(in: 1...10_000), "from?": .integer(in: 0...Int64(Int32.max)), "after? before?": .text,
+        ]
+        let order: Shape = ["field": .words(schema.sorts.map(\.name)), "order?": .words(["ASC", "DESC"])]
+        return ["filter?": filter ?? .filter(schema), "sort?": .list(order), "page?": .named("PageRequest", page)]
+    }
+
+    static func filter(_ schema: SearchSchema) -> Shape {
+        let conditions = Shape(
+            schema.filters.compactMap { name, rule in condition(rule, schema.view).map { (name + "?", $0) } }
+        )
+        return schema.view.allowsAlternatives ? conditions.and(["$or?": .list(conditions)]) : conditions
+    }
+
+    /// Nil for what is refused, and for what the route describes itself.
+    private static func condition(_ rule: SearchSchema.Rule, _ view: View) -> Shape? {
+        switch rule {
+        case .field(let field): condition(view.fields[field].type)
+        case .related(let other, let field): condition(other.fields[field].type)
+        case .words(_, let words): condition(.enumeration(words))
+        case .constant(_, let words): condition(.enumeration(words), without: ["$like"])
+        case .absent(let type): condition(type)
+        case .variables: .list(["name": .text, "value": condition(.serializedJSON)])
+        case .tags: .list(.tag)
+        case .listMember: condition(.string, without: ["$neq", "$notIn", "$like"])
+        case .ofRoute, .unsupported: nil
+        }
+    }
+
+    /// A bare value, or an object of operators that must all hold.
+    static func condition(_ type: ViewFieldType, without refused: [String] = []) -> Shape {
+        let bare = type == .json ? .text : type == .integer ? .int32 : value(type)
+        let names = FilterCondition(name: "", type: type, isNullable: false).allowedOperators
+        let operators = names.filter { !refused.contains($0) }.map { name -> (String, Shape) in
+            let isList = name == "$in" || name == "$notIn"
+            return (name + "?", name == "$exists" ? .boolean : name == "$like" ? .text : isList ? .list(bare) : bare)
+        }
+        let shape = Shape.anyOf([bare, Shape(operators)])
+        guard refused.isEmpty else { return shape }
+        switch type {
+        case .key: return .named("KeyFilter", shape)
+        case .integer: return .named("IntegerFilter", shape)
+        case .boolean: return .named("BooleanFilter", shape)
+        case .date: return .named("DateFilter", shape)
+        case .string, .json, .serializedJSON: return .named("TextFilter", shape)
+        case .enumeration: return shape
+        }
+    }
+
+    static let int32 = Shape.integer(in: Int64(Int32.min)...Int64(Int32.max))
+    static let tag = Shape.matching("^[A-Za-z][A-Za-z0-9_:.-]{0,99}$")
+
+    private static func value(_ type: ViewFieldType) -> Shape {
+        switch type {
+        case .key: .key
+        case .integer: .integer
+        case .boolean: .boolean
+        case .date: .date
+        case .string, .serializedJSON: .text
+        case .enumeration(let words): .words(words)
+        case .json: .anything
+        }
+    }
+}
+
+extension View {
+    /// `ProcessInstance`
+    fileprivate var typeName: String { self.name.split(separator: " ").map(\.capitalizedFirst).joined() }
+}
+
+extension StringProtocol {
+    var capitalizedFirst: String { self.prefix(1).uppercased() + self.dropFirst() }
+}

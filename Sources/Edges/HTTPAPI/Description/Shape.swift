@@ -1,0 +1,122 @@
+import JSON
+
+/// The form of a JSON value, written briefly; it becomes a JSON Schema.
+///
+/// `["name": .text, "retries?": .integer]` is an object, in which a name with `?` may be absent and several names in
+/// one key share their shape. `[.text]` is an array.
+indirect enum Shape: Sendable {
+    struct Property: Sendable {
+        var name: String
+        var isRequired: Bool
+        var shape: Shape
+    }
+
+    /// A schema as it is.
+    case plain(JSONValue)
+    case list(Shape)
+    /// A request's object refuses further properties unless it `isOpen`.
+    case object([Property], isOpen: Bool = false)
+    case anyOf([Shape])
+    /// Stands among the document's components, and gives generated clients a type's name.
+    case named(String, Shape)
+
+    static let anything = Shape.plain(.object(JSONObject()))
+    static let null = Self.typed("null")
+    static let text = Self.typed("string")
+    /// A text that is not empty.
+    static let name = Self.typed("string", ["minLength": .int(1)])
+    static let boolean = Self.typed("boolean")
+    static let integer = Self.typed("integer", ["format": .string("int64")])
+    static let date = Self.typed("string", ["format": .string("date-time")])
+    static let file = Self.typed("string", ["format": .string("binary")])
+    static let key = Shape.named("Key", .matching("^-?[0-9]{1,19}$"))
+    static let tenant = Shape.named("TenantId", .matching("^(<default>|[A-Za-z0-9_.-]{1,31})$"))
+    /// An object with any names and values.
+    static let variables = Shape.object([], isOpen: true)
+
+    static func integer(in bounds: ClosedRange<Int64>) -> Shape {
+        self.typed("integer", ["minimum": .int(bounds.lowerBound), "maximum": .int(bounds.upperBound)])
+    }
+
+    static func integer(from least: Int64) -> Shape {
+        self.typed("integer", ["format": .string("int64"), "minimum": .int(least)])
+    }
+
+    static func words(_ words: [String]) -> Shape { self.typed("string", ["enum": .array(words.map { .string($0) })]) }
+
+    static func matching(_ pattern: String) -> Shape { self.typed("string", ["pattern": .string(pattern)]) }
+
+    private static func typed(_ type: String, _ more: KeyValuePairs<String, JSONValue> = [:]) -> Shape {
+        var schema = JSONObject()
+        schema.set("type", .string(type))
+        for (name, value) in more { schema.set(name, value) }
+        return .plain(.object(schema))
+    }
+
+    var orNull: Shape { .anyOf([self, .null]) }
+
+    /// The same object, but further properties are ignored.
+    var open: Shape { .object(self.properties, isOpen: true) }
+
+    /// Those of an object; none for anything else.
+    var properties: [Property] {
+        switch self {
+        case .object(let properties, _): properties
+        case .named(_, let shape): shape.properties
+        case .plain, .list, .anyOf: []
+        }
+    }
+
+    /// An object with the properties of this one and of another.
+    func and(_ other: Shape) -> Shape { .object(self.properties + other.properties) }
+}
+
+extension Shape: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral {
+    init(dictionaryLiteral entries: (String, Shape)...) { self.init(entries) }
+
+    init(_ entries: [(String, Shape)]) {
+        self = .object(
+            entries.flatMap { names, shape in
+                names.split(separator: " ").map {
+                    Property(name: String($0.prefix { $0 != "?" }), isRequired: $0.last != "?", shape: shape)
+                }
+            }
+        )
+    }
+
+    init(arrayLiteral elements: Shape...) { self = .list(elements.count == 1 ? elements[0] : .anyOf(elements)) }
+}
+
+extension Shape {
+    /// - Parameters:
+    ///   - isRequest: objects of answers are left open, because a later version may add to them.
+    ///   - components: gets what has a name.
+    func schema(isRequest: Bool, _ components: inout JSONObject) -> JSONValue {
+        switch self {
+        case .plain(let schema): return schema
+        case .list(let element):
+            return JSONValue(members: [
+                "type": .string("array"), "items": element.schema(isRequest: isRequest, &components),
+            ])
+        case .anyOf(let shapes):
+            return JSONValue(members: ["anyOf": .array(shapes.map { $0.schema(isRequest: isRequest, &components) })])
+        case .named(let name, let shape):
+            if components[name] == nil {
+                let schema = shape.schema(isRequest: isRequest, &components)
+                components.set(name, schema)
+            }
+            return JSONValue(members: ["$ref": .string("#/components/schemas/\(name)")])
+        case .object(let properties, let isOpen):
+            var (schema, members) = (JSONObject(), JSONObject())
+            for property in properties {
+                members.set(property.name, property.shape.schema(isRequest: isRequest, &components))
+            }
+            let required = properties.filter(\.isRequired).map { JSONValue.string($0.name) }
+            schema.set("type", .string("object"))
+            if !members.isEmpty { schema.set("properties", .object(members)) }
+            if !required.isEmpty { schema.set("required", .array(required)) }
+            if isOpen || isRequest { schema.set("additionalProperties", .bool(isOpen)) }
+            return .object(schema)
+        }
+    }
+}

@@ -1,0 +1,61 @@
+import Synchronization
+
+/// Bounds the memory that large bodies take together while they are on their way (decision 110).
+final class BodyRoom: Sendable {
+    /// One body's part of the room, which is free again when this is gone.
+    final class Share: Sendable {
+        private let room: BodyRoom
+        private let held = Atomic(0)
+
+        init(of room: BodyRoom) { self.room = room }
+
+        deinit { self.room.used.subtract(self.held.load(ordering: .relaxed), ordering: .relaxed) }
+
+        /// - Returns: false if there is no room for a body of so many bytes. It counts all the same.
+        func grow(to count: Int) -> Bool {
+            let more = count - BodyRoom.freeBytes - self.held.load(ordering: .relaxed)
+            guard more > 0 else { return true }
+            self.held.add(more, ordering: .relaxed)
+            return self.room.used.add(more, ordering: .relaxed).newValue <= self.room.byteLimit
+        }
+    }
+
+    /// So much each may have in any case, so that ordinary requests go on while the room is full.
+    static let freeBytes = 16 << 10
+
+    private let byteLimit: Int
+    private let used = Atomic(0)
+
+    init(byteLimit: Int) { self.byteLimit = byteLimit }
+}
+
+/// The rooms of a server. Strangers have one of their own, so that they cannot fill those of its users.
+struct BodyRooms: Sendable {
+    private let strangers: BodyRoom?
+    private let requests: BodyRoom
+    private let answers: BodyRoom
+
+    init(_ limits: HTTPAPIConfiguration.Limits, hasLogin: Bool) {
+        self.strangers = hasLogin ? BodyRoom(byteLimit: limits.bytesInFlight / 2) : nil
+        self.requests = BodyRoom(byteLimit: limits.bytesInFlight)
+        self.answers = BodyRoom(byteLimit: limits.bytesInFlight)
+    }
+
+    func forRequests(of peer: Peer) -> BodyRoom { peer.isKnown ? self.requests : self.strangers ?? self.requests }
+
+    func forAnswers(to peer: Peer) -> BodyRoom { peer.isKnown ? self.answers : self.strangers ?? self.answers }
+}
+
+extension Problem {
+    static let noRoomForBody = Problem(
+        status: 503,
+        title: "RESOURCE_EXHAUSTED",
+        detail: "Too many large requests are arriving at this node; try again"
+    )
+
+    static let noRoomForAnswer = Problem(
+        status: 503,
+        title: "RESOURCE_EXHAUSTED",
+        detail: "Too many large answers are waiting for their clients at this node; try again, or ask for less"
+    )
+}

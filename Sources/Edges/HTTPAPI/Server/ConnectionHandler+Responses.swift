@@ -1,0 +1,116 @@
+import NIOCore
+import NIOHTTP1
+
+/// Writing responses, and ending the connection behind the last one.
+extension ConnectionHandler {
+    func answer(_ response: Response) {
+        self.isTaskRunning = false
+        self.client.working(nil)
+        guard self.phase == .working, let context else {
+            if self.phase == .closed { self.ended.succeed() }
+            return
+        }
+        self.idleness.touch()
+        if response.feed != nil { return self.stream(response, context) }
+        let isLast = !self.keepsAlive || self.isQuiescing || self.isInputEnded && self.waiting.isEmpty
+        self.mustLinger = self.isRequestOpen
+        self.write(response, isLast: isLast, context)
+        if !isLast { self.takeWaiting(context) }
+    }
+
+    /// Writes a response that has a feed, as the last one of this connection. A slow client is cut off.
+    private func stream(_ response: Response, _ context: ChannelHandlerContext) {
+        var head = response.head(date: self.date.text, connection: "close")
+        // In this version the end of the connection ends the body, so there are no chunks.
+        if self.isOldVersion || !self.wantsBody { head.version = .http1_0 }
+        context.writeAndFlush(Self.wrapOutboundOut(.head(head)), promise: nil)
+        guard self.wantsBody else { return self.writeLast(.end(nil), context) }
+        let (client, channel) = (self.client, context.channel)
+        let connection = NIOLoopBound(self, eventLoop: context.eventLoop)
+        let task = Task(executorPreference: self.executor) {
+            await client.whilePresent {
+                await response.feed? { text in
+                    guard channel.isWritable else { return channel.close(promise: nil) }
+                    channel.writeAndFlush(OutboundOut.body(.byteBuffer(ByteBuffer(string: text))), promise: nil)
+                }
+            }
+            channel.eventLoop.execute { connection.value.endFeed() }
+        }
+        client.working(task)
+    }
+
+    private func endFeed() {
+        self.client.working(nil)
+        if self.phase == .working, let context { self.writeLast(.end(nil), context) }
+    }
+
+    /// Answers what is no request, as the last one of this connection.
+    func refuseMalformed(_ status: Int, _ context: ChannelHandlerContext) {
+        self.incoming = nil
+        self.wantsBody = true
+        self.mustLinger = true
+        self.write(Response(status: status), isLast: true, context)
+    }
+
+    private func write(_ response: Response, isLast: Bool, _ context: ChannelHandlerContext) {
+        let connection = isLast ? "close" : self.isOldVersion ? "keep-alive" : nil
+        let head = response.head(date: self.date.text, connection: connection)
+        context.write(Self.wrapOutboundOut(.head(head)), promise: nil)
+        if let body = response.body, self.wantsBody {
+            let written = response.share.map { share in
+                let promise = context.eventLoop.makePromise(of: Void.self)
+                promise.futureResult.whenComplete { _ in withExtendedLifetime(share) {} }
+                return promise
+            }
+            context.write(Self.wrapOutboundOut(.body(.byteBuffer(body))), promise: written)
+        }
+        guard isLast else {
+            self.phase = .idle
+            context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
+            return
+        }
+        self.writeLast(.end(nil), context)
+    }
+
+    /// Closes the connection once the client has taken all responses.
+    func closeWhenWritten(_ context: ChannelHandlerContext) {
+        self.incoming = nil
+        // Nothing has been answered, and TLS may hold every write back for a handshake that never comes.
+        guard self.number > 0 else {
+            self.phase = .closing
+            return context.close(promise: nil)
+        }
+        // Nothing but a mark behind what is on its way.
+        self.writeLast(.body(.byteBuffer(ByteBuffer())), context)
+    }
+
+    private func writeLast(_ part: HTTPServerResponsePart, _ context: ChannelHandlerContext) {
+        self.phase = .closing
+        self.waiting.removeAll()
+        self.patience?.cancel()
+        self.patience = nil
+        let written = context.eventLoop.makePromise(of: Void.self)
+        written.futureResult.assumeIsolated().whenComplete { _ in self.wroteLast() }
+        context.writeAndFlush(Self.wrapOutboundOut(part), promise: written)
+    }
+
+    /// Closes the connection. Whoever still sends would lose the response by that, so this half closes first then.
+    private func wroteLast() {
+        guard self.phase == .closing, let context else { return }
+        self.isLastWritten = true
+        // A stream ends with its answer. To close it would reset it, and the client might drop the answer.
+        guard !self.isStream else { return }
+        guard self.mustLinger, !self.isInputEnded else {
+            context.close(promise: nil)
+            return
+        }
+        context.close(mode: .output, promise: nil)
+        self.patience = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(self.limits.bodyTimeout)) {
+            self.context?.close(promise: nil)
+        }
+        if self.isReadHeld {
+            self.isReadHeld = false
+            context.read()
+        }
+    }
+}

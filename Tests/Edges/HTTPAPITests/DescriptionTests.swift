@@ -1,0 +1,37 @@
+import JSON
+import NIOHTTP1
+import Testing
+
+@testable import HTTPAPI
+
+/// The description of the API against the table of routes. *APIPropertyTests* holds it against a running server.
+@Suite struct DescriptionTests {
+    @Test func `every route is described, and every description has its route`() {
+        let routes = HTTPAPI.routes
+
+        let missing = routes.filter { $0.manual == nil }.map(\.name)
+
+        #expect(missing == [], "Give each a row in a table of RouteManual")
+        #expect(Set(RouteManual.all.keys).subtracting(routes.map(\.name)) == [])
+        #expect(routes.filter { $0.body == .ignored && $0.manual?.body != nil }.map(\.name) == [])
+    }
+
+    @Test func `the two documents have every route that does something, each under a name of its own`() async throws {
+        try await withAPI(ScriptedGateway()) { client async throws in
+            var (described, ids) = (Set<String>(), Set<String>())
+            for root in ["/v2", "/thalweg/v1"] {
+                let document = try await client.send("GET", "\(root)/openapi.json").json()
+                for path in document.objectValue?["paths"]?.objectValue?.members ?? [] {
+                    for operation in path.value.objectValue?.members ?? [] {
+                        described.insert("\(operation.key.uppercased()) \(path.key)")
+                        let id = operation.value.objectValue?["operationId"]?.stringValue ?? ""
+                        #expect(ids.insert(root + id).inserted, "\(id)")
+                    }
+                }
+            }
+
+            let left = Set((UnsupportedRoutes.routes + ConsoleRoutes.routes).map(\.name))
+            #expect(described.symmetricDifference(HTTPAPI.routes.map(\.name)) == left)
+        }
+    }
+}

@@ -1,0 +1,248 @@
+"""Holds a server against its own OpenAPI descriptions, with schemathesis.
+
+    description_test.py URL TOKEN MODEL [EXAMPLES [SEED]]
+
+TOKEN is an administrator's, MODEL is guarded.bpmn. The server is left in disorder. For a longer hunt, give more
+EXAMPLES of each operation and another SEED.
+"""
+
+import re
+import sys
+
+import hypothesis
+import requests
+import schemathesis
+from schemathesis import GenerationMode, checks
+from schemathesis.core.failures import FailureGroup
+
+URL, TOKEN, MODEL = sys.argv[1:4]
+EXAMPLES = int(sys.argv[4]) if len(sys.argv) > 4 else 3
+SEED = int(sys.argv[5]) if len(sys.argv) > 5 else 1
+
+checks.load_all_checks()
+CHECKS = [
+    checks.not_a_server_error,
+    checks.status_code_conformance,
+    checks.content_type_conformance,
+    checks.response_schema_conformance,
+]
+session = requests.Session()
+session.trust_env = False
+session.headers["Authorization"] = f"Bearer {TOKEN}"
+failures = {}
+succeeded = set()
+
+
+def call(method, path, body=None, **more):
+    response = session.request(method, URL + path, json=body, timeout=60, **more)
+    assert response.ok, (method, path, response.text)
+    return response.json() if response.content else None
+
+
+def closed(node):
+    """The description leaves room for later versions. This one must not use it."""
+    if isinstance(node, dict):
+        if node.get("type") == "object" and "properties" in node:
+            node.setdefault("additionalProperties", False)
+        for value in node.values():
+            closed(value)
+    elif isinstance(node, list):
+        for value in node:
+            closed(value)
+    return node
+
+
+def name_of(operation):
+    return f"{operation.method.upper()} {operation.path}"
+
+
+def load():
+    for root in ["/v2", "/thalweg/v1"]:
+        schema = schemathesis.openapi.from_dict(closed(call("GET", f"{root}/openapi.json")))
+        schema.validate()
+        for result in schema.get_all_operations():
+            operation = result.ok()
+            # A stream has no end to wait for.
+            if "text/event-stream" not in str(operation.definition.raw["responses"]):
+                yield name_of(operation), operation
+
+
+OPERATIONS = dict(load())
+
+
+def send(case):
+    if isinstance(case.body, dict):
+        # Nobody would end these waits.
+        if case.path == "/v2/jobs/activation":
+            case.body["requestTimeout"] = -1
+        case.body.pop("awaitCompletion", None)
+    name = name_of(case.operation)
+    response = case.call(base_url=URL, session=session, timeout=60)
+    try:
+        case.validate_response(response, checks=CHECKS)
+    except FailureGroup as group:
+        reasons = "; ".join(str(failure)[:600] for failure in group.exceptions)
+        failures.setdefault(name, f"{reasons}\n  {response.request.url} {case.body!r:.600}\n  {response.text[:600]}")
+    if response.status_code < 300:
+        succeeded.add(name)
+    return response
+
+
+def step(name, body=None, query=None, **parameters):
+    """One request that has to succeed, and is checked like all others."""
+    more = {} if body is None else {"body": body, "media_type": "application/json"}
+    if name == "POST /v2/deployments":
+        more["media_type"] = "multipart/form-data"
+    response = send(OPERATIONS[name].Case(path_parameters=existing(name) | parameters, query=query, **more))
+    assert response.status_code < 300, (name, response.text)
+    return response.json() if response.content else None
+
+
+KNOWN = {"nodeId": 1, "tenantId": "a", "name": "a", "id": "a", "member": "a"}
+
+
+def existing(name):
+    return {key: KNOWN[key] for key in re.findall(r"{(\w+)}", name) if key in KNOWN}
+
+
+def fill():
+    """One of everything, so that answers have something in them."""
+    files = [("resources", ("guarded.bpmn", open(MODEL).read())), ("resources", ("a.rpa", '{"id":"a"}'))]
+    deployed = session.post(URL + "/v2/deployments", files=files, timeout=60)
+    OPERATIONS["POST /v2/deployments"].Case().validate_response(deployed, checks=CHECKS)
+    assert deployed.ok, deployed.text
+    succeeded.add("POST /v2/deployments")
+    for _ in range(3):
+        step("POST /v2/process-instances", {"processDefinitionId": "guarded", "variables": {"a": 1}, "tags": ["a"]})
+    step("POST /v2/users", {"username": "a"})
+    step("POST /v2/mapping-rules", {"mappingRuleId": "a", "name": "a", "claimName": "a", "claimValue": "a"})
+    for kind in ["group", "role", "tenant"]:
+        step(f"POST /v2/{kind}s", {f"{kind}Id": "a", "name": "a"})
+    for name in OPERATIONS:
+        if name.startswith("PUT") and name.endswith("{member}"):
+            step(name)
+    step("PUT /v2/users/{id}", {"email": "a"})
+    step("PUT /v2/mapping-rules/{id}", {"name": "b", "claimName": "a", "claimValue": "a"})
+    for path in ["/v2/cluster-variables/global", "/v2/cluster-variables/tenants/{tenantId}"]:
+        step(f"POST {path}", {"name": "a", "value": [1]})
+        step(f"PUT {path}/{{name}}", {"value": 2, "metadata": {"a": 1}})
+    grant = {"ownerId": "a", "ownerType": "USER", "resourceType": "USER", "resourceId": "*", "permissionTypes": ["READ"]}
+    step("POST /v2/authorizations", grant)
+    step("POST /thalweg/v1/tokens", {"expiresInSeconds": 600})
+    step("POST /thalweg/v1/alarms/silence", {"match": "*", "seconds": 600})
+    step("POST /v2/process-instances/incident-resolution", {"filter": {}})
+    for key, collection in [
+        ("processInstanceKey", "process-instances"), ("processDefinitionKey", "process-definitions"),
+        ("elementInstanceKey", "jobs"), ("jobKey", "jobs"), ("userTaskKey", "user-tasks"), ("incidentKey", "incidents"),
+        ("variableKey", "variables"), ("resourceKey", "resources"), ("batchOperationKey", "batch-operations"),
+        ("auditLogKey", "audit-logs"), ("authorizationKey", "authorizations"),
+    ]:
+        KNOWN[key] = step(f"POST /v2/{collection}/search", {})["items"][0][key]
+
+
+def walk():
+    """Every answer that has a schema, at least once."""
+    trial = {"dryRun": "true"}
+    moves = [{"sourceElementId": "Work", "targetElementId": "Approve"}]
+    plan = {"targetProcessDefinitionKey": KNOWN["processDefinitionKey"], "mappingInstructions": moves}
+    step("POST /v2/process-instances/migration", {"filter": {}, "migrationPlan": plan}, trial)
+    step("POST /v2/process-instances/modification", {"filter": {}, "moveInstructions": moves}, trial)
+    for action in ["cancellation", "suspension", "resumption", "deletion"]:
+        step(f"POST /v2/process-instances/{action}", {"filter": {}}, trial)
+    change = {"activateInstructions": [{"elementId": "Broken"}], "terminateInstructions": [{"elementId": "Work"}]}
+    step("POST /v2/process-instances/{processInstanceKey}/modification", change, trial)
+    step("POST /v2/process-instances/{processInstanceKey}/incident-resolution")
+    step("POST /v2/messages/correlation", {"name": "paid", "correlationKey": "k"})
+    step("POST /v2/messages/publication", {"name": "a"})
+    step("POST /v2/signals/broadcast", {"signalName": "a"})
+    step("POST /v2/conditionals/evaluation", {"variables": {}})
+    step("POST /v2/expression/evaluation", {"expression": "=[1, unknown]"})
+    # A command waits for its task's listeners, so only a task of its own gets one.
+    listener = {"type": "a", "eventTypes": ["creating"]}
+    step("POST /v2/global-task-listeners", listener | {"id": "a"})
+    step("PUT /v2/global-task-listeners/{id}", listener)
+    step("POST /v2/process-instances", {"processDefinitionId": "guarded"})
+    for kind in ["guarded-work", "a"]:
+        assert step("POST /v2/jobs/activation", {"type": kind, "timeout": 600_000, "maxJobsToActivate": 1})["jobs"]
+    for kind in ["group", "role", "tenant"]:
+        step(f"PUT /v2/{kind}s/{{id}}", {"name": "b"})
+    step("POST /thalweg/v1/backups")
+    for name, operation in OPERATIONS.items():
+        if name.startswith("GET") or name.endswith(("/search", "/statistics/element-instances")):
+            send(operation.Case(path_parameters=existing(name)))
+    files = [("resources", ("b.txt", "b"))]
+    spare = call("POST", "/v2/deployments", files=files)["deployments"][0]["resource"]["resourceKey"]
+    step("POST /v2/resources/{resourceKey}/deletion", resourceKey=spare)
+    # A server that is alone compares nothing, and this one has its administrator.
+    excused = {"GET /thalweg/v1/cluster/comparison", "POST /thalweg/v1/cluster/comparison", "POST /v2/setup/user"}
+    for name, operation in OPERATIONS.items():
+        responses = operation.definition.raw["responses"]
+        is_json = "204" not in responses and any("application/json" in r.get("content", {}) for r in responses.values())
+        if is_json and name not in succeeded | excused:
+            failures.setdefault(name, "has never succeeded: add a step for it to this script")
+
+
+def compare_properties():
+    """The server names what it takes when it refuses a property. That must be what the description has."""
+    compared = 0
+    for name, operation in OPERATIONS.items():
+        if operation.method.upper() in ["GET", "DELETE"]:
+            continue
+        case = operation.Case(path_parameters=existing(name), body={"unknown": 1}, media_type="application/json")
+        if "{adHocSubProcessInstanceKey}" in name:
+            case.path_parameters["adHocSubProcessInstanceKey"] = "1"
+        if not (content := operation.definition.raw.get("requestBody", {}).get("content", {})):
+            continue
+        found = re.match(r".*Expected one of the properties (.*), but got 'unknown'", send(case).text)
+        if not found:
+            continue
+        compared += 1
+        described = set(content["application/json"]["schema"].get("properties", {}))
+        difference = set(re.findall(r"'(\w+)'", found[1])) ^ described
+        # Jobs and messages know this one only to say that it is not supported.
+        if difference - ({"businessId"} if re.search("/jobs/|/messages/", name) else set()):
+            failures.setdefault(name, f"the server and its description differ in {difference}")
+    assert compared > 100, compared
+
+
+def fuzz(name, operation, mode):
+    @hypothesis.seed(SEED)
+    @hypothesis.settings(
+        max_examples=EXAMPLES,
+        deadline=None,
+        database=None,
+        phases=[hypothesis.Phase.generate],
+        suppress_health_check=list(hypothesis.HealthCheck),
+    )
+    @hypothesis.given(operation.as_strategy(generation_mode=mode))
+    def run(case):
+        # Random keys name nothing, so each request goes to something that exists, too.
+        send(case)
+        if existing(name):
+            case.path_parameters.update(existing(name))
+            send(case)
+
+    try:
+        run()
+    except hypothesis.errors.Unsatisfiable:
+        assert mode == GenerationMode.NEGATIVE, name
+
+
+def turn(name):
+    """Searches come first, and what ends or holds up things last, so that the others still find them."""
+    return "listeners" in name, bool(re.search("DELETE|deletion|cancellation", name)), "search" not in name
+
+
+fill()
+walk()
+compare_properties()
+for name in sorted(OPERATIONS, key=turn):
+    operation = OPERATIONS[name]
+    fuzz(name, operation, GenerationMode.POSITIVE)
+    if operation.body or operation.query:
+        fuzz(name, operation, GenerationMode.NEGATIVE)
+for name, reason in failures.items():
+    print(f"{name}: {reason}\n")
+if failures:
+    sys.exit(1)
+print(f"all steps passed: {len(succeeded)} of {len(OPERATIONS)} operations have succeeded")
