@@ -7,7 +7,7 @@ import Synchronization
 /// Copies the file of a database that is in use, byte by byte: faster than SQLite's own way, which handles each page.
 struct StillCopy {
     private let database: StillDatabase
-    private let path: String
+    private let source: StoredFile
 
     /// Reads what the copy will hold.
     var connection: Database { database.connection }
@@ -17,8 +17,10 @@ struct StillCopy {
     init?(path: String) throws {
         do {
             guard let database = try StillDatabase(path: path, wait: { usleep(50_000) }) else { return nil }
+            // Not by a call of our own: who closes a file gives up all locks that the process has on it.
+            guard let source = try StoredFile(database: path, vfs: nil) else { return nil }
             self.database = database
-            self.path = path
+            self.source = source
         } catch let error as SQLiteError where error.isBusy {
             return nil
         }
@@ -29,8 +31,6 @@ struct StillCopy {
     /// - Throws: `FolderError`, `SQLiteError`, what `pace` throws.
     func copy(to target: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile? {
         let pageBytes = try database.pageBytes()
-        // Not by a call of our own: who closes a file gives up all locks that the process has on it.
-        guard let source = try StoredFile(database: path, vfs: nil) else { return nil }
         let size = Int(try source.byteCount())
         var sum = SnapshotFileSum()
         let output = try NewFile(path: target)

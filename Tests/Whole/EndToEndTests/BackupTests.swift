@@ -64,6 +64,32 @@ import Testing
         }
     }
 
+    @Test func `a backup is of the moment when it began, and its log reaches on from there`() async throws {
+        try await TestServer.with { server in
+            try await server.start(server.backupOptions() + ["--backup-rate", "1", "--groups", "2"])
+            try await server.deploy(Locations.example("one-task"))
+            var early = try await server.createTasks(2)
+            // Random, so that it stays large: copying it takes five seconds or more.
+            let ballast = (0..<30_000).map { _ in UUID().uuidString }.joined()
+            for _ in 0..<5 { early.insert(try await server.create("one-task", variables: "{\"b\":\"\(ballast)\"}")) }
+            try await server.stop()
+            try await server.start(server.backupOptions() + ["--backup-rate", "1"])
+
+            async let backup = server.report(["backup"])
+            _ = try await eventually("a copy under way", within: .seconds(60)) {
+                try await server.call(.get("/thalweg/v1/backups"))["copiedBytes"].int64Value ?? 0 > 0 ? true : nil
+            }
+            let late = try await server.createTasks(4)
+            let time = try await backup.text("time")
+            try await server.untilArchived()
+
+            try await server.restore(from: server.backups, ["--until", time])
+            #expect(try await server.instanceKeys() == early)
+            try await server.restore(from: server.backups)
+            #expect(try await server.instanceKeys() == early.union(late))
+        }
+    }
+
     @Test func `a backup taken while groups exchange messages loses none of them`() async throws {
         try await TestServer.with { server in
             try await server.start(server.backupOptions(log: "never") + ["--groups", "3"])

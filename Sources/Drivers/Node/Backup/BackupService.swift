@@ -109,9 +109,10 @@ final class BackupService: Sendable {
         let pace = CopyPace(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder) { bytes in
             self.state.withLock { $0.status.copiedBytes += bytes }
         }
+        let writer = BackupWriter(access: access, folder: partial, pace: pace, isExtended: settings.logInterval != nil)
         do {
             try await withTaskCancellationHandler {
-                try await BackupWriter(access: access, folder: partial, pace: pace).write()
+                try await writer.write()
             } onCancel: {
                 pace.cancel()
             }

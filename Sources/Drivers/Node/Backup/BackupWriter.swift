@@ -2,15 +2,17 @@ import BackupCore
 import Identifiers
 import StateStore
 
-/// Takes one backup of a running cluster (decision 75).
+/// Takes one backup of a running cluster (decisions 75 and 103).
 ///
-/// The groups are copied one after the other, and their logs are archived until after the last copy. What was
-/// committed at that moment is a consistent cut which every snapshot can be rolled forward to.
+/// All groups are pinned, and their logs are archived until just after that. What was committed at that moment is a
+/// consistent cut which every snapshot can be rolled forward to. Only then are they copied, however long that takes.
 struct BackupWriter: Sendable {
     let access: ReplicaAccess
     /// A new folder.
     let folder: String
     let pace: CopyPace
+    /// Whether the log is archived beyond the cut, so that later moments can be restored as well.
+    var isExtended = false
     /// See `LogArchive.survivors`.
     var survivors: [GroupID: NodeID]?
 
@@ -25,37 +27,33 @@ struct BackupWriter: Sendable {
         let sources = try await findSources(reader: manifest.id)
         try await offload { try DataFolder.makeFolder("\(folder)/log") }
         let first = LogChunk(backup: manifest.id, number: 1, time: 0, runs: sources.map(\.run))
-        let follower = Task { await follow(LogArchive(access, folder: folder, next: first, survivors: survivors)) }
-        var failure: (any Error)?
-        do {
-            for (node, run) in sources {
-                let path = "\(folder)/\(run.group)"
-                let copy = try await access.snapshot(
-                    of: run.group,
-                    atLeast: run.after,
-                    from: node,
-                    into: path,
-                    pace: pace
-                )
-                manifest.snapshots.append(try copy.encoded())
-                manifest.byteCount += Int64(copy.totalBytes)
+        var archive = LogArchive(access, folder: folder, next: first, survivors: survivors)
+        var copies: [GroupID: SnapshotManifest] = [:]
+        var pins: [(group: GroupID, snapshot: PinnedSnapshot)] = []
+        try await following(&archive) {
+            // Those of other nodes first: they cannot be pinned, and ours should not stay so for longer than needed.
+            for (node, run) in sources where node != base.node {
+                let path = path(of: run.group)
+                copies[run.group] = try await access.fetch(run.group, atLeast: run.after, from: node, into: path)
             }
-        } catch {
-            failure = error
+            for (node, run) in sources where node == base.node {
+                pins.append((run.group, try await access.pin(run.group, for: path(of: run.group), pace: pace)))
+            }
         }
-        follower.cancel()
-        var archive = await follower.value
-        if let failure { throw failure }
-
-        // A change of leader at the last moment should not waste the copies.
-        var rounds = 0
-        while let group = try await archive.catchUp(marksTime: true), survivors == nil {
-            rounds += 1
-            guard rounds < 5 else { throw Self.noQuorum(group) }
-            try await Task.sleep(for: .seconds(1))
-        }
+        try await closeCut(&archive)
         manifest.time = archive.next.time
         manifest.chunkCount = archive.next.number - 1
+
+        func copyPinned() async throws {
+            for (group, snapshot) in pins {
+                copies[group] = try await offload { try snapshot.copy { try pace.copied($0, into: path(of: group)) } }
+            }
+        }
+        if isExtended { try await following(&archive, copyPinned) } else { try await copyPinned() }
+        for copy in sources.compactMap({ copies[$0.run.group] }) {
+            manifest.snapshots.append(try copy.encoded())
+            manifest.byteCount += Int64(copy.totalBytes)
+        }
         try await offload { [manifest] in
             try FolderSettling.settle(folder)
             try DataFolder.writeDurably(manifest.encoded(), to: BackupFolder.manifestName, in: folder)
@@ -75,14 +73,34 @@ struct BackupWriter: Sendable {
         return sources
     }
 
-    /// Archives until it is cancelled, so that a long copy does not make the nodes' logs grow.
-    private func follow(_ archive: LogArchive) async -> LogArchive {
-        var archive = archive
-        while (try? await Task.sleep(for: .seconds(5))) != nil {
-            // A failure that lasts shows in the final round.
-            _ = try? await archive.catchUp(marksTime: false)
+    private func path(of group: GroupID) -> String { "\(folder)/\(group)" }
+
+    /// Archives all that is committed now, which is after every snapshot.
+    private func closeCut(_ archive: inout LogArchive) async throws {
+        // A change of leader at this moment should not fail the backup.
+        var rounds = 0
+        while let group = try await archive.catchUp(marksTime: true), survivors == nil {
+            rounds += 1
+            guard rounds < 5 else { throw Self.noQuorum(group) }
+            try await Task.sleep(for: .seconds(1))
         }
-        return archive
+    }
+
+    /// Archives while something is done, so that a long copy does not make the nodes' logs grow.
+    private func following(_ archive: inout LogArchive, _ work: () async throws -> Void) async throws {
+        let follower = Task { [archive] in
+            var archive = archive
+            while (try? await Task.sleep(for: .seconds(5))) != nil {
+                // A failure that lasts shows in the next round of whoever goes on with the archive.
+                _ = try? await archive.catchUp(marksTime: false)
+            }
+            return archive
+        }
+        var failure: (any Error)?
+        do { try await work() } catch { failure = error }
+        follower.cancel()
+        archive = await follower.value
+        if let failure { throw failure }
     }
 
     static func noQuorum(_ group: GroupID) -> NodeFailure {

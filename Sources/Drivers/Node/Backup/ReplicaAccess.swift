@@ -121,44 +121,42 @@ struct ReplicaAccess: Sendable {
         return source
     }
 
-    /// Copies a node's state and history of a group into a new folder.
-    func snapshot(
-        of group: GroupID,
+    /// Fetches another node's state and history of a group into a new folder.
+    func fetch(
+        _ group: GroupID,
         atLeast index: LogIndex,
         from node: NodeID,
-        into folder: String,
-        pace: CopyPace
+        into folder: String
     ) async throws -> SnapshotManifest {
-        try await offload { try DataFolder.makeFolder(folder) }
-        if node != base.node, let transport = base.link?.files {
-            var search = StateReplacement(
-                StateRepair(atLeast: index, sources: [node]),
-                for: base.node,
-                timing: StateReplacement.Timing(patience: 600_000)
-            )
-            let incoming = IncomingFolder(path: folder)
-            let fetch = StateFetch(transport: transport, group: group, incoming: incoming, clock: base.clock)
-            let first = search.begin(members: [], now: base.clock.now)
-            return try await fetch.run(first, of: &search).manifest
+        guard let transport = base.link?.files else {
+            throw NodeFailure("Expected a connection to node \(node), but this node has no peers")
         }
+        try await offload { try DataFolder.makeFolder(folder) }
+        var search = StateReplacement(
+            StateRepair(atLeast: index, sources: [node]),
+            for: base.node,
+            timing: StateReplacement.Timing(patience: 600_000)
+        )
+        let incoming = IncomingFolder(path: folder)
+        let fetch = StateFetch(transport: transport, group: group, incoming: incoming, clock: base.clock)
+        let first = search.begin(members: [], now: base.clock.now)
+        return try await fetch.run(first, of: &search).manifest
+    }
+
+    /// Keeps this node's state and history of a group as they are now, to be copied into a new folder.
+    func pin(_ group: GroupID, for folder: String, pace: CopyPace) async throws -> PinnedSnapshot {
         let source = try source(group)
         return try await offload {
+            try DataFolder.makeFolder(folder)
+            let live = source.folder.file(of: source.generation)
             var waits = 0
-            return try SnapshotMaker.make(
-                group: group,
-                from: source.folder.file(of: source.generation),
-                history: source.history,
-                in: folder,
-                mayLink: false,
-                pace: { try pace.copied($0, into: folder) },
-                waitForHistory: {
-                    waits += 1
-                    guard waits < 3_000 else {
-                        throw NodeFailure("Expected the history of group \(group) to catch up, but it stays behind")
-                    }
-                    try pace.rest(seconds: 0.02)
+            return try PinnedSnapshot(group: group, from: live, history: source.history, in: folder, mayLink: false) {
+                waits += 1
+                guard waits < 3_000 else {
+                    throw NodeFailure("Expected the history of group \(group) to catch up, but it stays behind")
                 }
-            )
+                try pace.rest(seconds: 0.02)
+            }
         }
     }
 }

@@ -141,9 +141,15 @@ final class RestoredGroup {
                 }
                 comparedDigests += 1
             }
-            if state.needsSaving { try save() }
+            if state.needsSaving { try saveMeanwhile() }
         }
         try archiver?.append(entries: entries.map { try HistoryEntry($0) }, now: position.time)
+    }
+
+    /// Has another thread write the rows while the replay goes on, as on a node.
+    private func saveMeanwhile() throws {
+        try state.beginSaving(position)
+        DispatchQueue.global().async { [saving = state.saving] in saving?.run() }
     }
 
     private func save() throws {
@@ -170,6 +176,8 @@ final class RestoredGroup {
             throw NodeFailure("Expected room for new keys in group \(group), but there is none; check the clock")
         }
         position.keyCounter = counter
+        // Or the save that is under way would be taken for the durable one.
+        try state.endSaving()
         try state.begin()
         try state.setMembership(members.encoded())
         if group == .cluster { try placeAllGroups(on: members.configuration.voters) }

@@ -1,3 +1,4 @@
+import JSON
 import ProcessKit
 
 /// How long a backup takes to restore, beside a plain copy of its files; and what taking one costs a full load.
@@ -14,7 +15,7 @@ struct BackupMeasurement {
     func run(_ launcher: ServerLauncher, _ folder: TemporaryFolder, _ model: Model, _ report: inout Report) throws {
         let (data, backups) = (folder.newPath("data"), folder.newPath("backups"))
         try Files.makeFolder(backups)
-        let options = ["--backup-dir", backups, "--backup-every", "never", "--backup-log-every", "never"]
+        let options = ["--backup-dir", backups, "--backup-every", "never"]
         var server = try launcher.start(data: data, arguments: options)
         defer { server.stop() }
         let ballast = model.copy(named: "ballast")
@@ -25,15 +26,33 @@ struct BackupMeasurement {
         server.stop()
         server = try launcher.start(data: data, arguments: options)
         try CommandResult.require(Self.backup(launcher, server), seconds: Self.limitSeconds)
-        server.stop()
-        try self.compareRestore(launcher, of: backups, folder, &report)
+        _ = try self.compareRestore("recovery.restore", "at rest", launcher, of: backups, folder, &report)
 
-        server = try launcher.start(data: data, arguments: options)
-        try self.compareLoad(launcher, server, model, &report)
+        let loadSeconds = try self.compareLoad(launcher, server, model, &report)
+        // The log is archived every ten seconds.
+        try pause(seconds: 11)
         server.stop()
+        let id = "recovery.restore.busy"
+        let plain = try self.compareRestore(id, "beside full load", launcher, of: backups, folder, &report)
         let (seconds, _) = try Self.time(folder) { [launcher.executable, "restore", "--from", backups, "--data", $0] }
-        let title = "restore of the last backup, with the log of the load beside it"
-        report.add(Measurement(id: "recovery.restore.replay", title: title, value: seconds, unit: .seconds))
+        var replay = Measurement(
+            id: "recovery.restore.replay",
+            title: "replay of the log after it, against the time of that load",
+            value: 100 * (seconds - plain) / loadSeconds,
+            unit: .percent
+        )
+        replay.add("load", loadSeconds, .seconds)
+        replay.add("whole restore", seconds, .seconds)
+        report.add(replay)
+    }
+
+    /// The newest backup, as `backup list` shows it.
+    private static func newest(_ launcher: ServerLauncher, in backups: String) throws -> JSONValue {
+        let list = try CommandResult.require([launcher.executable, "backup", "list", backups, "--json"])
+        guard let backup = try JSONParser.parse(Array(list.output.utf8))["items"].arrayValue?.last else {
+            throw BenchError("Expected a backup in '\(backups)', but got: \(list)")
+        }
+        return backup
     }
 
     private static func backup(_ launcher: ServerLauncher, _ server: ServerProcess) -> [String] {
@@ -55,43 +74,54 @@ struct BackupMeasurement {
         return ((monotonicNanoseconds() - start).seconds, Files.allocatedBytes(in: target))
     }
 
+    /// Restores the newest backup to its own time, without the log that was archived after it.
+    ///
+    /// - Returns: the seconds of the last restore.
     private func compareRestore(
+        _ id: String,
+        _ kind: String,
         _ launcher: ServerLauncher,
         of backups: String,
         _ folder: TemporaryFolder,
         _ report: inout Report
-    ) throws {
-        let copy = #"cp --recursive --reflink=never "$0" "$1" && find "$1" -exec sync {} +"#
+    ) throws -> Double {
+        let backup = try Self.newest(launcher, in: backups)
+        let source = "\(backups)/\(backup.text("name"))"
+        let restore = [launcher.executable, "restore", "--from", source, "--until", backup.text("time"), "--data"]
+        // The folders of the groups; the copy is spared the log.
+        let copy = #"mkdir "$1" && cp --recursive --reflink=never "$0"/[0-9]* "$1" && find "$1" -exec sync {} +"#
         var (copies, restores, bytes) = ([Double](), [Double](), 0)
         for round in 1...self.rounds {
-            Progress.line("recovery.restore: round \(round) of \(self.rounds)")
-            let copied = try Self.time(folder) { ["sh", "-c", copy, backups, $0] }
-            let restored = try Self.time(folder) { [launcher.executable, "restore", "--from", backups, "--data", $0] }
+            Progress.line("\(id): round \(round) of \(self.rounds)")
+            let copied = try Self.time(folder) { ["sh", "-c", copy, source, $0] }
             copies.append(copied.seconds)
-            restores.append(restored.seconds)
+            restores.append(try Self.time(folder) { restore + [$0] }.seconds)
             bytes = copied.bytes
         }
-        let title = "restore of a backup of \(Unit.megabytes.text(Double(bytes) / 1e6))"
-        report.add(Measurement(id: "recovery.restore", title: title, medianOf: restores, unit: .seconds))
+        let title = "restore of \(Unit.megabytes.text(Double(bytes) / 1e6)) backed up \(kind)"
+        report.add(Measurement(id: id, title: title, medianOf: restores, unit: .seconds))
         let copyTitle = "cp copies its files, and they are synced"
-        report.add(Measurement(id: "recovery.restore.copy", title: copyTitle, medianOf: copies, unit: .seconds))
+        report.add(Measurement(id: "\(id).copy", title: copyTitle, medianOf: copies, unit: .seconds))
         var ratio = Measurement(
-            id: "recovery.restore.ratio",
+            id: "\(id).ratio",
             title: "time of the restore to that of the copy",
             medianOf: zip(restores, copies).map { $0 / $1 },
             unit: .ratio
         )
         ratio.aim = Aim(direction: .atMost, limit: Self.restoreAim)
         report.add(ratio)
+        return restores.last ?? 0
     }
 
     /// Each backup is compared with the mean of the loads before and after it: machines and histories drift.
+    ///
+    /// - Returns: for how many seconds the load has run since the last backup began.
     private func compareLoad(
         _ launcher: ServerLauncher,
         _ server: ServerProcess,
         _ model: Model,
         _ report: inout Report
-    ) throws {
+    ) throws -> Double {
         var alone = [try InstanceLoad(self.load, model: model, server: server).run().rate]
         var (shares, durations) = ([Double](), [Double]())
         for round in 1...self.rounds {
@@ -113,6 +143,7 @@ struct BackupMeasurement {
         )
         share.aim = Aim(direction: .atLeast, limit: Self.rateAim)
         report.add(share)
+        return (durations.last ?? 0) + self.load.warmUpSeconds + self.load.seconds
     }
 
     /// Counts from the beginning of a backup to its end.

@@ -1,0 +1,120 @@
+package import Identifiers
+import ProcessEngine
+import SQLite
+
+/// A group's state and history as they were at one moment, kept like that until they are copied. Both stay in use;
+/// the write-ahead log of each file grows until its copy is made. All calls block.
+///
+/// The state is pinned first, then the history: what moves from one to the other in between is in both, which readers
+/// and the archiver expect, and never in none. The history must be as far as that state: whoever gets both has no log
+/// from before.
+///
+/// `@unchecked Sendable`: one thread may pin it and another copy it, but never two at a time.
+package final class PinnedSnapshot: @unchecked Sendable {
+    private let group: GroupID
+    private let live: StateFile
+    private let folder: String
+    private let summary: SnapshotMaker.Summary
+    /// In the order of the manifest. A file without a database is a link that is in the folder already.
+    private var files: [(name: String, database: PinnedDatabase?)]
+
+    /// - Parameters:
+    ///   - folder: an empty one, for the copies. It is to be removed after a failure.
+    ///   - mayLink: whether partitions that are no longer written to are linked instead of copied.
+    ///   - waitForHistory: called as long as the history is behind the state; waits a moment, or throws.
+    /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`.
+    package init(
+        group: GroupID,
+        from live: StateFile,
+        history: HistoryFolder?,
+        in folder: String,
+        mayLink: Bool,
+        waitForHistory: () throws -> Void
+    ) throws {
+        let state = try PinnedDatabase(path: live.path, vfs: live.vfs) { try live.openReader(cacheBytes: 1 << 20) }
+        (self.group, self.live, self.folder) = (group, live, folder)
+        summary = try SnapshotMaker.summary(of: state.connection)
+        files = [(StateFile.name, state)]
+        guard let history else { return }
+        if let damage = history.damages.first { throw damage }
+        while try Self.appliedIndex(of: history) < summary.position.appliedIndex { try waitForHistory() }
+        for partition in history.partitions { try pin(partition, of: history, mayLink: mayLink) }
+    }
+
+    /// The last entry of the event stream that is durable.
+    private static func appliedIndex(of history: HistoryFolder) throws -> LogIndex {
+        guard let newest = history.partitions.last else { return 0 }
+        let reader = try HistorySchema.openReader(history.path(of: newest.start), vfs: history.vfs)
+        return LogIndex(UInt64(clamping: try HistorySchema.value(.appliedIndex, in: reader)))
+    }
+
+    private func pin(_ partition: HistoryFolder.Partition, of history: HistoryFolder, mayLink: Bool) throws {
+        let (source, name) = (history.path(of: partition.start), SnapshotFile.historyName(partition.start))
+        let isWrittenTo = partition == history.partitions.last
+        if mayLink, !isWrittenTo, try Folder.size(of: "\(source)-wal") ?? 0 == 0,
+            Folder.link(source, as: "\(folder)/\(name)")
+        {
+            return files.append((name, nil))
+        }
+        do {
+            let database = try PinnedDatabase(path: source, vfs: history.vfs) {
+                try HistorySchema.openReader(source, vfs: history.vfs)
+            }
+            files.append((name, database))
+        } catch {
+            // One that has expired meanwhile is left out.
+            if history.contains(start: partition.start) { throw error }
+        }
+    }
+
+    /// Makes the files, once. They are not synced: a crash makes them garbage.
+    ///
+    /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`, and what `pace` throws.
+    package func copy(pace: SnapshotMaker.Pace) throws -> SnapshotManifest {
+        defer { files = [] }
+        // Not earlier: it reads the state as it is now, and keeps the file from holding what comes after that.
+        let check = RowCheck(live)
+        check.start()
+        var copies: [SnapshotFile] = []
+        while !files.isEmpty {
+            // Each database is let go as soon as it is copied.
+            let (name, database) = files.removeFirst()
+            copies.append(try database?.copy(to: folder, name, pace) ?? SnapshotFile(name: name, in: folder))
+        }
+        try check.finish()
+        return SnapshotManifest(
+            group: group,
+            schemaLevel: summary.schemaLevel,
+            position: summary.position,
+            membership: summary.membership,
+            digest: summary.digest,
+            files: copies
+        )
+    }
+}
+
+/// A database that is in use, as an open transaction sees it.
+private struct PinnedDatabase {
+    let connection: Database
+    /// Nil if the file alone does not hold what the transaction sees.
+    private let still: StillCopy?
+    private let vfs: String?
+
+    init(path: String, vfs: String?, openReader: () throws -> Database) throws {
+        self.vfs = vfs
+        still = vfs == nil ? try StillCopy(path: path) : nil
+        connection = try still?.connection ?? openReader()
+        guard still == nil else { return }
+        try connection.begin(.deferred)
+        // A transaction sees the moment of its first read.
+        _ = try connection.int64("SELECT count(*) FROM sqlite_schema")
+    }
+
+    func copy(to folder: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile {
+        let target = "\(folder)/\(name)"
+        if let file = try still?.copy(to: target, name, pace) { return file }
+        try SnapshotMaker.copyPages(of: connection, to: StateFile(path: target, vfs: vfs), pace)
+        try connection.rollback()
+        return try SnapshotFile(name: name, in: folder)
+    }
+}
