@@ -81,7 +81,6 @@ final class SimulatedGateway {
         let route = router.route(command, key: key) { host.group($0)?.replica.leader != nil }
         self.routers[host.id] = router
         switch route {
-        case .refused(let rejection): self.world.plan(after: 1) { done(.answered(.rejected(rejection))) }
         case .to(let number): self.submit(command, to: number, key: key, at: host, timeLimit, waits, done)
         // The next time another one is the first.
         case .inTurn(let order): self.submit(command, to: order[0], key: key, at: host, timeLimit, waits, done)

@@ -67,14 +67,8 @@ import Testing
         #expect(router.route(activate, without: 1, 2, 3) == .inTurn([3, 1, 2]))
     }
 
-    @Test func `what several groups cannot do yet is refused, and done by one`() {
-        let deletion = Command.createBatchOperation(.init(.delete))
-        guard case .refused(let rejection) = Router().route(deletion) else {
-            Issue.record("not refused")
-            return
-        }
-        #expect(rejection.reason.contains("3 groups of instances"))
-        #expect(Router(1).route(deletion) == .to(1))
+    @Test func `batch operations belong to the first group, and so does everything where it is the only one`() {
+        #expect(Router().route(.createBatchOperation(.init(.delete))) == .to(1))
         #expect(Router(1).route(create) == .to(1))
     }
 }

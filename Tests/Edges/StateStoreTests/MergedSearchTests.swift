@@ -27,14 +27,14 @@ private struct ManyWorlds {
         }
         var rows: [View: [SearchWorld.Row]] = [:]
         for world in worlds { rows.merge(world.rows) { $0 + $1 } }
-        self.rows = rows.filter { !$0.key.isInEveryGroup }
+        self.rows = rows.filter { !$0.key.isAllInFirstGroup }
     }
 
     /// Anything but what each group has.
     func request(_ generator: inout SplitMix64) -> SearchRequest {
         while true {
             let request = generator.request(over: rows)
-            if !request.view.isInEveryGroup { return request }
+            if !request.view.isAllInFirstGroup { return request }
         }
     }
 

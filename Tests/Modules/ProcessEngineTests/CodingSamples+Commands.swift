@@ -112,6 +112,14 @@ extension CodingSamples {
         .receive(.messageTaken(key, by: other), sourceGroup: 2, sequence: 4),
         .receive(.messageTaken(key, by: nil), sourceGroup: 2, sequence: 5),
         .receive(.signal(signal), sourceGroup: 2, sequence: 6),
+        .receive(
+            .batch(.items([batchItem], of: key, .init(.migrate, definitionKey: other))),
+            sourceGroup: 1,
+            sequence: 7
+        ),
+        .receive(.batch(.control(key, .cancel)), sourceGroup: 1, sequence: 8),
+        .receive(.batch(.removal(key)), sourceGroup: 1, sequence: 9),
+        .receive(.batch(.progress(key, completed: 99, failed: 1)), sourceGroup: 2, sequence: 7),
         .receive(outbox.content, sourceGroup: 0, sequence: 3), .acknowledge(targetGroup: 1, sequence: 4),
         .returnJob(key, activation: 2), .triggerTimer(key), .expireJob(key), .expireMessage(key), .continueSteps(key),
         .quarantine(subject: .transfer(sourceGroup: 0, sequence: 5), reason: text, mark: quarantine.mark),

@@ -632,6 +632,7 @@ enum CodingSamples {
         ),
         ("batchPlanned-empty", BatchPlanned(BatchPlanRecord(operationKey: key))),
         ("batchPlanRemoved", BatchPlanRemoved(key)),
+        ("batchCountsChanged", BatchCountsChanged(key: key, items: -3, completed: 2, failed: 1)),
         (
             "instanceDeleted",
             InstanceDeleted(DeletedInstanceRecord(key: key, processInstanceKey: other, deletedAt: 4))

@@ -144,6 +144,18 @@ import Testing
         #expect(try cluster.groups[1].machine.repetition(of: request, state: state, now: cluster.now) == .none)
     }
 
+    @Test func `all that was lost between two groups is made up for in one go`() throws {
+        let cluster = try ready(2)
+        for _ in 0..<300 { _ = try cluster.create("receive", in: 2) }
+        cluster.underWay = []
+
+        cluster.underWay = try cluster.outgoing(2)
+        try cluster.deliver()
+
+        #expect(try cluster.groups[1].state.rows(RemoteSubscriptionRecord.self).scan(limit: .max).count == 300)
+        #expect(try cluster.outgoing(2).isEmpty)
+    }
+
     /// Whatever is lost, comes twice or out of order, each message ends one instance or is kept for one.
     @Test(arguments: UInt64(1)...40)
     func `every message is correlated once or kept`(seed: UInt64) throws {

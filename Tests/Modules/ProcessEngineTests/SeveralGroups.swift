@@ -76,6 +76,34 @@ final class SeveralGroups {
         throw ExecutionFault("Expected the groups to have told each other everything, but they go on and on")
     }
 
+    func skip(milliseconds: Int64) { now = now + milliseconds }
+
+    /// Does what is due in a group, as its leader does.
+    ///
+    /// - Returns: whether something was.
+    @discardableResult
+    func doDue(in group: Int, limit: Int = 64) throws -> Bool {
+        let due = try groups[group].machine.due(groups[group].state, now: now, limit: limit, endsLeases: true)
+        for command in due {
+            do {
+                try run(.scheduled(command), in: group)
+            } catch let rejection as Rejection {
+                guard let last = command.content.refused(because: rejection.reason) else { throw rejection }
+                try run(.scheduled(last), in: group)
+            }
+        }
+        return !due.isEmpty
+    }
+
+    /// Goes on until nothing is due and nothing is on its way.
+    func finish() throws {
+        for _ in 0..<10_000 {
+            try settle()
+            if try !groups.indices.map({ try doDue(in: $0) }).contains(true) { return }
+        }
+        throw ExecutionFault("Expected the groups to come to rest, but they go on and on")
+    }
+
     func deploy(_ models: String..., key: String = "deployment") throws -> Answer? {
         let resources = try models.map { try EngineHarness.resource($0) }
         return try send(.deploy(resources: resources, tenantID: defaultTenantID), to: 0, key: key)

@@ -85,6 +85,38 @@ import Testing
         }
     }
 
+    @Test func `a batch operation reaches the instances of all groups, and so does the deletion of a history`()
+        async throws
+    {
+        try await TestServer.with { server in
+            try await server.start(["--groups", "3"])
+            try await server.deploy(Locations.example("one-task"))
+            let keys = try await Self.create(12, at: server)
+            func outcome(_ key: String) async throws -> JSONValue {
+                try await eventually("the end of the operation", within: .seconds(60)) {
+                    let operation = try await server.call(.get("/v2/batch-operations/\(key)"))
+                    return operation.text("state") == "COMPLETED" ? operation : nil
+                }
+            }
+
+            let made = try await server.call(.post("/v2/process-instances/cancellation", #"{"filter":{}}"#))
+
+            let key = made.text("batchOperationKey")
+            let operation = try await outcome(key)
+            #expect(["Total", "Completed"].map { operation["operations\($0)Count"].int64Value } == [12, 12])
+            #expect(try await server.instanceKeys(#"{"state":"TERMINATED"}"#) == keys)
+            #expect(try await server.search("batch-operations", "{}").count == 1)
+            let items = try await server.search("batch-operation-items", "{\"batchOperationKey\":\"\(key)\"}")
+            #expect(Set(items.map { $0.text("itemKey") }) == keys)
+
+            let definition = try #require(try await server.search("process-definitions", "{}").first)
+            let path = "/v2/resources/\(definition.text("processDefinitionKey"))/deletion"
+            let deletion = try await server.call(.post(path, #"{"deleteHistory":true}"#))
+            _ = try await outcome(deletion["batchOperation"].text("batchOperationKey"))
+            _ = try await eventually("no instances") { try await server.instanceKeys().isEmpty ? true : nil }
+        }
+    }
+
     @Test func `whoever waits for jobs gets those of any group`() async throws {
         try await TestServer.with { server in
             try await server.start(["--groups", "3"])
@@ -100,7 +132,7 @@ import Testing
         }
     }
 
-    @Test func `messages reach all groups, and what several cannot do is refused`() async throws {
+    @Test func `messages reach all groups, whose number cannot be changed by an option`() async throws {
         try await TestServer.with { server in
             try await server.start(["--groups", "2"])
             try await server.deploy(Locations.example("message"))
@@ -118,9 +150,6 @@ import Testing
                 #expect(try await server.instanceState(key) == "COMPLETED")
             }
             #expect(groups == [1, 2])
-            let filter = #"{"filter":{"processDefinitionId":"message"}}"#
-            let refused = try await server.send(.post("/v2/process-instances/cancellation", filter))
-            #expect(refused.status == 409 && refused.text.contains("2 groups of instances"), "\(refused)")
 
             try await server.stop()
             let other = try await run(server.command(["--groups", "3"]))

@@ -10,7 +10,6 @@ package struct GroupRouter: Sendable {
         case spread(GroupID)
         /// To one after the other, until one has something.
         case inTurn([GroupID])
-        case refused(Rejection)
     }
 
     /// Those with instances, in the order of their numbers.
@@ -54,15 +53,6 @@ package struct GroupRouter: Sendable {
             let order = groups[turn...] + groups[..<turn]
             let served = order.filter(hasLeader)
             return .inTurn(served.isEmpty ? Array(order) : served)
-        case .single(let group, let what):
-            guard groups.count > 1 else { return .to(group) }
-            return .refused(
-                Rejection(
-                    .invalidState,
-                    "Expected all instances in one group for \(what), but this cluster has \(groups.count) groups of "
-                        + "instances, where that is not supported yet"
-                )
-            )
         }
     }
 

@@ -10,8 +10,6 @@ package enum CommandPlace: Hashable, Sendable {
     case anywhere
     /// One after the other, until one has something to hand out.
     case inTurn
-    /// Only the one there is: what this says cannot be done yet where there are several.
-    case single(GroupID, String)
 }
 
 extension CommandKind {

@@ -18,8 +18,8 @@ package struct View: Sendable {
     package let items: [(name: String, content: ViewItem)]
     /// Whether filters may have `$or`.
     package let allowsAlternatives: Bool
-    /// Whether every group of instances has the same rows.
-    package let isInEveryGroup: Bool
+    /// Whether the first group of instances has all rows, so that no other has to be asked.
+    package let isAllInFirstGroup: Bool
 
     package init(
         _ name: String,
@@ -30,7 +30,7 @@ package struct View: Sendable {
         sorts: [String] = [],
         items: [(name: String, content: ViewItem)] = [],
         allowsAlternatives: Bool = false,
-        isInEveryGroup: Bool = false
+        isAllInFirstGroup: Bool = false
     ) {
         self.name = name
         self.noun = noun
@@ -40,7 +40,7 @@ package struct View: Sendable {
         self.sorts = sorts
         self.items = items
         self.allowsAlternatives = allowsAlternatives
-        self.isInEveryGroup = isInEveryGroup
+        self.isAllInFirstGroup = isAllInFirstGroup
     }
 
     /// Whether rows belong to a process instance.

@@ -24,6 +24,9 @@ public struct Key: RawRepresentable, Hashable, Comparable, Sendable, CustomStrin
     public var group: GroupID? { rawValue > 0 ? GroupID(UInt32(rawValue >> 51)) : nil }
     public var counter: Int64 { rawValue & (Key.counterLimit - 1) }
 
+    /// The greatest key that the same group can make.
+    public var lastOfGroup: Key { Key(rawValue | (Key.counterLimit - 1)) }
+
     public static func < (left: Key, right: Key) -> Bool { left.rawValue < right.rawValue }
 
     /// What dictionaries and sets of keys ask for. Tables in memory look up dozens of keys for each instance, and the

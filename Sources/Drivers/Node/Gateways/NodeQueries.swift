@@ -10,8 +10,7 @@ package struct NodeQueries: QueryGateway {
     private var groups: [GroupRunner] { placed.base.groups.instances }
 
     package func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
-        // Definitions are the same everywhere.
-        guard groups.count > 1, !request.view.isInEveryGroup else {
+        guard groups.count > 1, !request.view.isAllInFirstGroup else {
             return try await placed.read(.search(request), in: groups[0], consistency).page
         }
         if let key = request.keeper {

@@ -24,7 +24,6 @@ final class SpreadCommands: Sendable {
             return router.route(command, key: options.idempotencyKey) { groups.leader(of: $0) != nil }
         }
         switch route {
-        case .refused(let rejection): return .answered(.rejected(rejection))
         case .to(let group): return await ask(group, command, options)
         case .inTurn(let order): return await askInTurn(order, command, options)
         case .spread(let group):

@@ -33,7 +33,7 @@ struct ClusterGroupsCommand: ParsableCommand {
             discussion: """
                 New groups get all definitions, then their share of new instances; running instances stay where they \
                 are. All nodes must run. This cannot be undone, and a cluster with more than one group does not \
-                support batch operations or the deletion of definitions yet.
+                support unique business ids or a standby site yet.
 
                 \(example("groups add --total 6"))
                 """

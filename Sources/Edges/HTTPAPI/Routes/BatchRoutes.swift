@@ -203,6 +203,8 @@ enum BatchRoutes {
 
     /// Refuses what the engine would refuse after many items.
     private static func checkCount(_ call: Call, _ selection: SearchRequest) async throws {
+        // A search over several groups cannot skip so many rows; then the engine says it, before anything is done.
+        guard await !call.hasSeveralGroups else { return }
         let limit = EngineLimits().batchItems
         var search = selection
         search.position = .offset(limit)
@@ -224,23 +226,33 @@ enum BatchRoutes {
         var search = selection
         var items = firstItems
         var count: Int32 = 0
+        // What is younger than this is left out: there might be no end of it. Keys order by age only within a group.
+        var youngest = operation
         // A page may be short though others follow: rows can leave while they are looked for.
-        while let last = items.last {
-            // What is younger than the operation is left out: there might be no end of it.
-            var rest = items.prefix { $0.key < operation }
-            while !rest.isEmpty {
-                let piece = Array(rest.prefix(Command.AddBatchItems.itemLimit))
-                rest = rest.dropFirst(piece.count)
+        while let first = items.first, let last = items.last {
+            if first.key.group != youngest.group { youngest = try await Self.youngest(beside: first.key, search, call) }
+            let taken = items.prefix { $0.key <= youngest }
+            for start in stride(from: 0, to: taken.count, by: Command.AddBatchItems.itemLimit) {
+                let piece = Array(taken.dropFirst(start).prefix(Command.AddBatchItems.itemLimit))
                 _ = try await call.submitFurther(
                     .addBatchItems(.init(to: operation, position: count, piece, isLast: false))
                 )
                 count += Int32(piece.count)
             }
-            guard last.key < operation else { break }
-            search.position = .after([.integer(last.key.rawValue)])
+            let isGroupThrough = last.key > youngest
+            if isGroupThrough, await !call.hasSeveralGroups { break }
+            search.position = .after([.integer((isGroupThrough ? first.key.lastOfGroup : last.key).rawValue)])
             items = try await Self.items(call, search).items
         }
         _ = try await call.submitFurther(.addBatchItems(.init(to: operation, position: count, [], isLast: true)))
+    }
+
+    /// The greatest key that is selected now in the group of an item.
+    private static func youngest(beside item: Key, _ selection: SearchRequest, _ call: Call) async throws -> Key {
+        var search = selection
+        search.position = .before([.integer(item.lastOfGroup.rawValue)])
+        search.limit = 1
+        return max(item, try await Self.items(call, search).items.last?.key ?? item)
     }
 
     /// One page of what is to be acted on, by key.
@@ -270,6 +282,9 @@ extension ViewValue {
 }
 
 extension Call {
+    /// Whether process instances are in more than one group.
+    var hasSeveralGroups: Bool { get async { await self.backend.status.clusterStatus().groups.count > 2 } }
+
     /// The body of a request for all instances that a filter names.
     fileprivate func filteredBody(_ name: String? = nil) throws(Problem) -> RequestObject {
         let body = try self.object(allowed: ["filter", "operationReference"] + (name.map { [$0] } ?? []))

@@ -57,10 +57,7 @@ enum ResourceRoutes {
         let body = try call.object(allowed: ["operationReference", "deleteHistory"], isRequired: false)
         try body.checkOperationReference()
         let deletesHistory = try body.bool("deleteHistory") ?? false
-        if await call.backend.status.clusterStatus().groups.count > 2 {
-            guard !deletesHistory else { throw Problem.unsupported("'deleteHistory' with several groups of instances") }
-            try await checkNothingRuns(of: key, call)
-        }
+        if await call.hasSeveralGroups { try await checkNothingRuns(of: key, call) }
         var definition: ViewRow?
         if deletesHistory {
             definition = try await call.queries { try await $0.row(.processDefinition, key: key, consistency: $1) }

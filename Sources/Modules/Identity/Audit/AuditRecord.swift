@@ -142,6 +142,6 @@ extension View {
         ],
         filters: absentAuditItems.map { ($0, .unsupported) },
         items: absentAuditItems.map { ($0, .null) } + [("inboundChannelType", .text("REST"))],
-        isInEveryGroup: true
+        isAllInFirstGroup: true
     )
 }

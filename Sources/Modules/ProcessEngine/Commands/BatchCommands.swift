@@ -55,15 +55,20 @@ extension Command {
     }
 }
 
-extension CommandPlace {
-    fileprivate static let ofBatchOperations = Self.single(EngineGroups.instances, "a batch operation")
-}
-
 /// What may be done to a batch operation that has begun.
 package enum BatchAction: UInt8, NumberedWord {
     case suspend = 0
     case resume = 1
     case cancel = 2
+
+    /// What the operation is afterwards.
+    var result: BatchOperationState {
+        switch self {
+        case .suspend: .suspended
+        case .resume: .active
+        case .cancel: .canceling
+        }
+    }
 }
 
 // MARK: What they are and do
@@ -79,7 +84,6 @@ extension Command.CreateBatchOperation: EngineCommand, FieldCoded {
         try visitor.packed("mappingInstructions", &mappings)
     }
 
-    package var place: CommandPlace { .ofBatchOperations }
     package var culprit: Culprit { .nobody }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
@@ -99,7 +103,6 @@ extension Command.AddBatchItems: EngineCommand, FieldCoded {
         try visitor.field("isLast", &isLast)
     }
 
-    package var place: CommandPlace { .ofBatchOperations }
     package var culprit: Culprit { .nobody }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {

@@ -7,6 +7,7 @@ package final class Engine: ModuleRuntime {
     let environment: EngineEnvironment
     let definitions = DefinitionCache()
     let clusterVariables = ClusterVariableCache()
+    let retransmission = Retransmission()
 
     package init(environment: EngineEnvironment) { self.environment = environment }
 
@@ -55,16 +56,10 @@ package final class Engine: ModuleRuntime {
         group: GroupID,
         limit: Int
     ) throws -> [(command: InternalCommand, to: GroupID)] {
-        var found: [(command: InternalCommand, to: GroupID)] = []
         // Whoever was ever told something.
-        for link in try state.rows(GroupLinkRecord.self).scan(limit: .max) {
-            for stored in try state.outbox(targetGroup: link.group, limit: limit) {
-                let record = try stored.withResources(from: state)
-                let command = InternalCommand.receive(record.content, sourceGroup: group, sequence: record.sequence)
-                found.append((command, link.group))
-            }
+        try state.rows(GroupLinkRecord.self).scan(limit: .max).flatMap { link in
+            try retransmission.begin(to: link.group, from: group, limit: limit, in: state).map { ($0, link.group) }
         }
-        return found
     }
 
     // MARK: Budgets

@@ -5,6 +5,7 @@ extension EngineEvents {
     static let batches: [any EventKind.Type] = [
         BatchOperationCreated.self, BatchItemsAdded.self, BatchOperationChanged.self, BatchItemEnded.self,
         BatchItemsDropped.self, BatchOperationRemoved.self, BatchPlanned.self, BatchPlanRemoved.self,
+        BatchCountsChanged.self,
     ]
 }
 
@@ -56,7 +57,34 @@ package struct BatchItemsAdded: EventKind, FieldCoded {
         }
         try state.rows(BatchOperationRecord.self).update(operationKey) { row in
             row.itemCount += Int32(items.count)
-            row.keptUntil = keptUntil
+            // A part is kept until it is told to go.
+            if row.keptUntil != nil { row.keptUntil = keptUntil }
+        }
+    }
+}
+
+/// Items were given to another group, or one has reported on them. The counts are differences.
+package struct BatchCountsChanged: EventKind, FieldCoded {
+    package static let number: UInt64 = 429
+    package static let blank = Self()
+
+    package var key = Key(0)
+    package var items: Int32 = 0
+    package var completed: Int32 = 0
+    package var failed: Int32 = 0
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("batchOperationKey", &key)
+        try visitor.field("operationsTotalCount", &items)
+        try visitor.field("operationsCompletedCount", &completed)
+        try visitor.field("operationsFailedCount", &failed)
+    }
+
+    package func apply(to state: any GroupState) throws {
+        try state.rows(BatchOperationRecord.self).update(key) { row in
+            row.itemCount &+= items
+            row.completedCount &+= completed
+            row.failedCount &+= failed
         }
     }
 }

@@ -5,8 +5,6 @@ import Records
 extension Execution {
     /// The definitions for a new group are queued by one command, whose events must fit into one entry.
     private static var definitionLimit: Int { 10_000 }
-    /// So many transfers are sent to a group without waiting for its acknowledgement.
-    private static var window: Int64 { 16 }
 
     func changeLayout(to layout: ClusterLayoutRecord) throws {
         let known = try state.instanceGroups()
@@ -99,15 +97,6 @@ extension Execution {
         }
         release(.outgoing)
         return sequence
-    }
-
-    /// Keeps a long queue of definitions moving: each acknowledgement makes room for one more.
-    func sendMore(to target: GroupID, after sequence: Int64) throws {
-        guard group == EngineGroups.cluster,
-            let next = try state.outboxRecord(targetGroup: target, sequence: sequence + Self.window)
-        else { return }
-        let content = try next.withResources(from: state).content
-        release(.forward(.receive(content, sourceGroup: group, sequence: next.sequence), to: target))
     }
 
     /// Where a request has to go whose idempotency key this group has handed on. Receipts were looked at before, and

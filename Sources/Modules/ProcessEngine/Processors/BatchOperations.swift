@@ -23,25 +23,28 @@ extension Execution {
         }
         try makeRoom(operations: 1)
         let key = newKey()
+        let operation = BatchOperationRecord(
+            key: key,
+            kind: command.kind,
+            actorID: transaction.subject,
+            keptUntil: now + environment.limits.batchItemsDelay
+        )
+        try addBatchOperation(operation, command)
+        return .made(key: key, tenantID: defaultTenantID)
+    }
+
+    func addBatchOperation(_ operation: BatchOperationRecord, _ change: Command.CreateBatchOperation) throws {
+        try emit(BatchOperationCreated(operation))
+        guard change.definitionKey != nil || !change.mappings.isEmpty else { return }
         try emit(
-            BatchOperationCreated(
-                BatchOperationRecord(
-                    key: key,
-                    kind: command.kind,
-                    actorID: transaction.subject,
-                    keptUntil: now + environment.limits.batchItemsDelay
+            BatchPlanned(
+                BatchPlanRecord(
+                    operationKey: operation.key,
+                    definitionKey: change.definitionKey,
+                    mappings: change.mappings
                 )
             )
         )
-        if command.definitionKey != nil || !command.mappings.isEmpty {
-            let plan = BatchPlanRecord(
-                operationKey: key,
-                definitionKey: command.definitionKey,
-                mappings: command.mappings
-            )
-            try emit(BatchPlanned(plan))
-        }
-        return .made(key: key, tenantID: defaultTenantID)
     }
 
     /// Has those that ended first go early when there are many.
@@ -115,21 +118,26 @@ extension Execution {
         }
         if !command.items.isEmpty {
             try makeRoom(items: command.items.count)
-            let key = newKey()
-            for _ in command.items.dropFirst() { _ = newKey() }
-            try emit(
-                BatchItemsAdded(
-                    operationKey: operation.key,
-                    firstKey: key,
-                    items: command.items,
-                    keptUntil: now + environment.limits.batchItemsDelay
-                )
-            )
+            try addRows(for: handOutBatchItems(command.items, of: operation), to: operation.key)
         }
         guard command.isLast else { return .done }
-        try emit(BatchOperationChanged(key: operation.key, state: .active, time: now))
-        try endBatchOperationIfDone(operation.key)
+        try setBatchOperation(operation.key, to: .active)
+        try tellParts(.control(operation.key, .resume))
         return .done
+    }
+
+    /// Also gives the operation more time to get the rest.
+    func addRows(for items: [BatchItem], to operation: Key) throws {
+        let key = newKey()
+        for _ in items.dropFirst() { _ = newKey() }
+        let end = now + environment.limits.batchItemsDelay
+        try emit(BatchItemsAdded(operationKey: operation, firstKey: key, items: items, keptUntil: end))
+    }
+
+    func setBatchOperation(_ key: Key, to next: BatchOperationState) throws {
+        try emit(BatchOperationChanged(key: key, state: next, time: now))
+        // Other groups may have done the rest meanwhile. What is cancelled ends in a step of its own.
+        if next != .canceling { try endBatchOperationIfDone(key) }
     }
 
     private func knownBatchOperation(_ key: Key) throws -> BatchOperationRecord {
@@ -139,11 +147,11 @@ extension Execution {
 
     func controlBatchOperation(_ key: Key, _ action: BatchAction) throws -> Answer {
         let operation = try knownBatchOperation(key)
-        let (former, next, wanted): ([BatchOperationState], BatchOperationState, String) =
+        let (former, wanted): ([BatchOperationState], String) =
             switch action {
-            case .suspend: ([.active], .suspended, "that goes on")
-            case .resume: ([.suspended], .active, "that is suspended")
-            case .cancel: ([.created, .active, .suspended], .canceling, "that has not ended")
+            case .suspend: ([.active], "that goes on")
+            case .resume: ([.suspended], "that is suspended")
+            case .cancel: ([.created, .active, .suspended], "that has not ended")
             }
         guard former.contains(operation.state) else {
             throw Rejection(
@@ -151,7 +159,8 @@ extension Execution {
                 "Expected a batch operation \(wanted), but \(key) is \(operation.state.title)"
             )
         }
-        try emit(BatchOperationChanged(key: key, state: next, time: now))
+        try setBatchOperation(key, to: action.result)
+        try tellParts(.control(key, action))
         return .done
     }
 
@@ -162,14 +171,14 @@ extension Execution {
             let operation = try state.batchOperation(row.operationKey), operation.state == .active
         else { return }
         transaction.payer = .batch(operation.key)
-        let plan = try state.batchPlan(operation.key)
-        let change = Command.CreateBatchOperation(
-            operation.kind,
-            definitionKey: plan?.definitionKey,
-            mappings: plan?.mappings ?? []
-        )
-        try self.change(row.item.key, by: change)
+        try change(row.item.key, by: change(of: operation))
         try end(row, errorMessage: nil)
+    }
+
+    /// What an operation was made to do.
+    func change(of operation: BatchOperationRecord) throws -> Command.CreateBatchOperation {
+        let plan = try state.batchPlan(operation.key)
+        return .init(operation.kind, definitionKey: plan?.definitionKey, mappings: plan?.mappings ?? [])
     }
 
     /// What an operation does to one of its items.
@@ -221,8 +230,10 @@ extension Execution {
         try endBatchOperationIfDone(row.operationKey)
     }
 
-    private func endBatchOperationIfDone(_ key: Key) throws {
-        guard let operation = try state.batchOperation(key), operation.state.isRunning,
+    func endBatchOperationIfDone(_ key: Key) throws {
+        guard let operation = try state.batchOperation(key) else { return }
+        if isPart(key) { try reportProgress(of: operation) }
+        guard operation.state.isRunning,
             operation.state == .canceling || operation.completedCount + operation.failedCount >= operation.itemCount,
             try state.openBatchItems(key, limit: 1).isEmpty
         else { return }
@@ -231,7 +242,7 @@ extension Execution {
                 key: key,
                 state: operation.state == .canceling ? .canceled : .completed,
                 time: now,
-                keptUntil: now + environment.limits.batchRetention
+                keptUntil: isPart(key) ? nil : now + environment.limits.batchRetention
             )
         )
     }
@@ -251,6 +262,7 @@ extension Execution {
         guard count < limit else { return }
         if try state.batchPlan(key) != nil { try emit(BatchPlanRemoved(key)) }
         try emit(BatchOperationRemoved(key))
+        if !isPart(key) { try tellParts(.removal(key)) }
     }
 }
 
@@ -294,7 +306,10 @@ struct BatchSchedule {
 
     /// A time long past while there is something to do.
     func nextDueTime(_ state: any GroupState) throws -> GroupTime? {
-        if try !state.runningBatchOperations(limit: 1).isEmpty { return 0 }
+        // One that only waits for other groups has nothing to do.
+        for operation in try state.runningBatchOperations(limit: Self.operationLimit) {
+            if try operation.state == .canceling || !state.openBatchItems(operation.key, limit: 1).isEmpty { return 0 }
+        }
         return [try state.oldestKeptBatchOperation()?.keptUntil, try endOfOldestDeletion(state)].compactMap { $0 }.min()
     }
 

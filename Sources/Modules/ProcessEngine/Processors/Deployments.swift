@@ -202,6 +202,7 @@ extension Execution {
                 try takeMessage(delivery, for: subscription, variables, from: sourceGroup, mayTake: mayTake)
             case .messageTaken(let delivery, let taker):
                 try messageTaken(delivery, by: taker, mayOffer: !isPutAside(sequence, from: sourceGroup))
+            case .batch(let content): try takeOver(content)
             case .signal(let signal): if !isPutAside(sequence, from: sourceGroup) { try takeOver(signal) }
             }
             try emit(TransferReceived(sourceGroup: sourceGroup, sequence: sequence))
@@ -259,7 +260,10 @@ extension Execution {
     func acknowledged(targetGroup: GroupID, sequence: Int64) throws {
         guard let record = try state.outboxRecord(targetGroup: targetGroup, sequence: sequence) else { return }
         try emit(TransferAcknowledged(targetGroup: targetGroup, sequence: sequence))
-        try sendMore(to: targetGroup, after: sequence)
+        let retransmission = try transaction.runtime(Engine.self).retransmission
+        for command in try retransmission.resume(after: sequence, to: targetGroup, from: group, in: state) {
+            release(.forward(command, to: targetGroup))
+        }
         guard let request = record.awaitingRequest, try !isOnItsWay(sequence) else { return }
         release(.answer(request, record.deployment.map { .deployed($0) } ?? .done))
     }

@@ -215,7 +215,8 @@ extension View {
         ],
         filters: [("actorType", .absent(.enumeration(["ANONYMOUS", "CLIENT", "UNKNOWN", "USER"])))],
         sorts: ["actorType"],
-        items: [("actorType", .null)]
+        items: [("actorType", .null)],
+        isAllInFirstGroup: true
     )
 
     package static let batchItem = View(

@@ -31,7 +31,7 @@ extension Transfer: PackedValue {
         case .message(_, _, let variables): variables.heldBytes
         case .signal(let signal): signal.variables.heldBytes
         case .setting(let change): change.contentBytes
-        case .deletion, .subscription, .subscriptionEnded, .messageTaken, .groups: 0
+        case .deletion, .subscription, .subscriptionEnded, .messageTaken, .groups, .batch: 0
         }
     }
 
@@ -71,6 +71,9 @@ extension Transfer: PackedValue {
         case .setting(let change):
             writer.write(UInt8(61))
             change.write(to: &writer)
+        case .batch(let content):
+            writer.write(UInt8(8))
+            content.write(to: &writer)
         }
     }
 
@@ -93,6 +96,7 @@ extension Transfer: PackedValue {
         case 5: self = .messageTaken(try reader.key(), by: try reader.optionalKey())
         case 6: self = .signal(try SignalRecord(from: &reader))
         case 7: self = .groups(try GroupCounts(from: &reader), follows: try reader.int64())
+        case 8: self = .batch(try BatchTransfer(from: &reader))
         case 61: self = .setting(try SettingChanged(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }
@@ -150,7 +154,7 @@ extension Step: BinaryCodable {
 }
 
 extension ByteWriter {
-    fileprivate mutating func writeStep(_ kind: UInt8, _ key: Key) {
+    mutating func writeStep(_ kind: UInt8, _ key: Key) {
         write(kind)
         write(key)
     }

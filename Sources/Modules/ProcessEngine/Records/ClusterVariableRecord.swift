@@ -56,7 +56,7 @@ extension View {
             ("isTruncated", .unsupported),
         ],
         items: [("kind", .text("JSON"))],
-        isInEveryGroup: true
+        isAllInFirstGroup: true
     )
 }
 

@@ -88,7 +88,7 @@ extension View {
                 documented: "ACTIVE DRAINING DELETED"
             ),
         ],
-        isInEveryGroup: true
+        isAllInFirstGroup: true
     )
 }
 

@@ -29,7 +29,7 @@ extension View {
         "set of options",
         of: EngineOptionsRecord.table,
         [ViewField("optionsKey", .key, in: []), ViewField("uniqueBusinessIds", .boolean, in: .item)],
-        isInEveryGroup: true
+        isAllInFirstGroup: true
     )
 }
 

@@ -48,7 +48,7 @@ extension View {
             ViewField("tenantId", .string),
             ViewField("deploymentKey", .key, in: [.filter, .sort]),
         ],
-        isInEveryGroup: true
+        isAllInFirstGroup: true
     )
 
     /// The bytes of a file, in hexadecimal: views have no binary fields.
@@ -61,7 +61,7 @@ extension View {
             ViewField("resourceName", .string, in: []),
             ViewField("content", .string, from: .computed, in: []),
         ],
-        isInEveryGroup: true
+        isAllInFirstGroup: true
     )
 }
 

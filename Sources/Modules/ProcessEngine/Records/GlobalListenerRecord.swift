@@ -63,7 +63,7 @@ extension View {
         filters: [("source", .constant("API", words: ["API", "CONFIGURATION"])), ("eventTypes", .unsupported)],
         sorts: ["source"],
         items: [("source", .text("API"))],
-        isInEveryGroup: true
+        isAllInFirstGroup: true
     )
 }
 

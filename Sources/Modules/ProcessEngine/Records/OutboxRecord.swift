@@ -67,6 +67,8 @@ package enum Transfer: Hashable, Sendable {
     case groups(GroupCounts, follows: Int64)
     /// A change of what holds for all processes.
     case setting(SettingChanged)
+    /// Something about a batch operation whose items are in several groups.
+    case batch(BatchTransfer)
 }
 
 /// How far two groups are with what one sends to the other.

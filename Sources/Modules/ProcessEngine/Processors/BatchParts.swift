@@ -1,0 +1,113 @@
+import Identifiers
+package import Records
+
+/// What groups tell each other about a batch operation (`docs/internals/groups.md`).
+///
+/// The first group of instances has the operation. Every other group that has some of its items has a *part*: a row
+/// under the operation's key, whose counts are what the first group has not been told yet.
+package enum BatchTransfer: Hashable, Sendable {
+    /// More items for a part. The first ones make it.
+    case items([BatchItem], of: Key, Command.CreateBatchOperation)
+    /// The operation begins or goes on, is suspended, or is cancelled.
+    case control(Key, BatchAction)
+    /// The operation is no longer kept.
+    case removal(Key)
+    /// A part has gone through so many more items.
+    case progress(Key, completed: Int32, failed: Int32)
+}
+
+extension Execution {
+    /// A part that is at work reports after so many items.
+    private static var itemsPerReport: Int32 { 100 }
+
+    /// Whether this group has only a part of the operation.
+    func isPart(_ operation: Key) -> Bool { operation.group != group }
+
+    // MARK: Where the operation is
+
+    /// Gives the items that other groups keep to those.
+    ///
+    /// - Returns: the rest.
+    func handOutBatchItems(_ items: [BatchItem], of operation: BatchOperationRecord) throws -> [BatchItem] {
+        let others = try otherGroups()
+        for target in others {
+            let theirs = items.filter { $0.key.group == target }
+            guard !theirs.isEmpty else { continue }
+            try emit(BatchCountsChanged(key: operation.key, items: Int32(theirs.count)))
+            try tell(target, .batch(.items(theirs, of: operation.key, try change(of: operation))))
+        }
+        return items.filter { item in !others.contains { $0 == item.key.group } }
+    }
+
+    /// Nothing says which groups have a part, so all are told.
+    func tellParts(_ content: BatchTransfer) throws {
+        for target in try otherGroups() { try tell(target, .batch(content)) }
+    }
+
+    private func otherGroups() throws -> [GroupID] { try state.instanceGroups().filter { $0 != group } }
+
+    // MARK: Where a part is
+
+    /// Reports what a part has done, if that is much or if no more is to be expected soon.
+    func reportProgress(of part: BatchOperationRecord) throws {
+        let (completed, failed) = (part.completedCount, part.failedCount)
+        let count = completed + failed
+        guard count > 0, count >= min(Self.itemsPerReport, part.itemCount) || part.state != .active else { return }
+        try emit(BatchCountsChanged(key: part.key, items: -count, completed: -completed, failed: -failed))
+        try tell(EngineGroups.instances, .batch(.progress(part.key, completed: completed, failed: failed)))
+    }
+
+    // MARK: What arrives
+
+    func takeOver(_ content: BatchTransfer) throws {
+        switch content {
+        case .items(let items, let key, let change):
+            if try state.batchOperation(key) == nil {
+                try addBatchOperation(BatchOperationRecord(key: key, kind: change.kind), change)
+            }
+            try addRows(for: items, to: key)
+        case .control(let key, let action):
+            guard let part = try state.batchOperation(key), part.state != .completed, part.state != .canceled else {
+                return
+            }
+            try setBatchOperation(key, to: action.result)
+        case .removal(let key):
+            guard try state.batchOperation(key) != nil else { return }
+            try emit(BatchOperationChanged(key: key, state: .canceled, time: now, keptUntil: now))
+        case .progress(let key, let completed, let failed):
+            guard try state.batchOperation(key) != nil else { return }
+            try emit(BatchCountsChanged(key: key, completed: completed, failed: failed))
+            try endBatchOperationIfDone(key)
+        }
+    }
+}
+
+extension BatchTransfer: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .items(let items, let key, let change):
+            writer.writeStep(0, key)
+            writer.write(list: items)
+            change.write(to: &writer)
+        case .control(let key, let action):
+            writer.writeStep(1, key)
+            action.write(to: &writer)
+        case .removal(let key): writer.writeStep(2, key)
+        case .progress(let key, let completed, let failed):
+            writer.writeStep(3, key)
+            completed.write(to: &writer)
+            failed.write(to: &writer)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        let (kind, key) = (try reader.byte(), try reader.key())
+        switch kind {
+        case 0: self = .items(try reader.list { try BatchItem(from: &$0) }, of: key, try .init(from: &reader))
+        case 1: self = .control(key, try BatchAction(from: &reader))
+        case 2: self = .removal(key)
+        case 3: self = .progress(key, completed: try Int32(from: &reader), failed: try Int32(from: &reader))
+        default: throw DecodingFailure("Expected a known kind of news about a batch operation, but got \(kind)")
+        }
+    }
+}
