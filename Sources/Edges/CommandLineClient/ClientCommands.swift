@@ -34,6 +34,7 @@ package enum ClientCommands {
             VariablesCommand.self,
             WorkCommand.self,
             CertificatesCommand.self,
+            ContextCommand.self,
             AdminCommand.self,
             WhoAmICommand.self,
             UsersCommand.self,
@@ -52,6 +53,7 @@ package enum ClientCommands {
         [
             ClusterStatusCommand.self,
             ClusterMembersCommand.self,
+            ClusterIDCommand.self,
             ClusterAddCommand.self,
             ClusterPromoteCommand.self,
             ClusterRemoveCommand.self,
@@ -68,7 +70,8 @@ package enum ClientCommands {
     /// What the root command's help should say about the commands as a whole.
     package static let discussion = """
         The client commands talk to the server at --url, or THALWEG_URL, or \(ServerAddress.standard). They identify \
-        themselves with THALWEG_TOKEN (a bearer token), or THALWEG_USER and THALWEG_PASSWORD.
+        themselves with THALWEG_TOKEN (a bearer token), or THALWEG_USER and THALWEG_PASSWORD. "thalweg context" \
+        saves all that under a name.
 
         Durations are written as 500ms, 30s, 5m, 1h30m or in ISO 8601 (PT30S).
 
@@ -117,7 +120,10 @@ package enum ClientCommands {
             }
         } catch {
             let code = Self.exitCode(for: error, of: root)
-            let text = root.fullMessage(for: error)
+            let isUsage = root.exitCode(for: error) == .validationFailure
+            let unknown =
+                isUsage ? Spelling.unknownCommand(in: Array(CommandLine.arguments.dropFirst()), of: root) : nil
+            let text = unknown.map { "Error: \($0)" } ?? root.fullMessage(for: error)
             if !text.isEmpty {
                 if code == .success {
                     try? Console.line(text)

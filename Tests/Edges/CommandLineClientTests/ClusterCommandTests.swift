@@ -292,6 +292,12 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         )
     }
 
+    @Test func `only going from two live voters to one needs a confirmation`() throws {
+        #expect(try view([(1, "voter", true, 0), (2, "voter", true, 0)]).leavesOneVoter(removing: 2))
+        #expect(try !view([(1, "voter", true, 0), (2, "voter", false, 0)]).leavesOneVoter(removing: 2))
+        #expect(try !view((1...3).map { ($0, "voter", true, 0) }).leavesOneVoter(removing: 2))
+    }
+
     @Test func `a removal that would stop the cluster is not asked for unless forced`() async throws {
         let members = membersBody([(1, "voter", true, 0), (2, "voter", true, 0), (3, "voter", false, nil)])
         let script: @Sendable (SeenRequest) -> ScriptedAnswer = {

@@ -48,12 +48,43 @@ import Testing
             ["tasks", "assign", "1"], ["variables", "set", "1"], ["work", "pay"], ["work", "pay", "--exec", ""],
             ["work", "pay", "--exec", "x", "--parallel", "0"], ["work", "pay", "--exec", "x", "--timeout", "1ms"],
             ["work", "pay", "--exec", "x", "--max-jobs", "0"], ["work", "pay", "--exec", "x", "--output-limit", "-1"],
+            ["jobs", "--all", "--watch"], ["signal", "s", "--watch"], ["instances", "--since", "noon"],
             ["nonsense"], ["status", "--nonsense"], ["certs", "create-ca"], ["certs", "show"],
             ["certs", "create-node", "--ca", "a", "--node", "-1", "--host", "h", "--out", "b"],
             ["certs", "create-node", "--ca", "a", "--node", "1", "--out", "b"], ["certs", "renew", "--ca", "a"],
         ])
     func `wrong usage is exit code 2`(arguments: [String]) {
         #expect(self.exitCode(arguments) == 2)
+    }
+
+    @Test(
+        arguments: [
+            (["instancs"], "Did you mean 'instances'?"), (["stauts", "--json"], "Did you mean 'status'?"),
+            (["tasks", "complet", "1"], "Did you mean 'complete'?"), (["claim"], "Did you mean 'tasks claim'?"),
+            (["qqqq"], "See 'thalweg --help'."), (["start", "statu"], nil), (["tasks", "--nonsense"], nil),
+        ] as [([String], String?)]
+    )
+    func `a mistyped command gets a guess`(arguments: [String], ending: String?) {
+        let text = Spelling.unknownCommand(in: arguments, of: Root.self)
+
+        #expect(ending.map { text?.hasSuffix($0) == true } ?? (text == nil), "\(text ?? "nothing")")
+    }
+
+    @Test func `every command that lists can be watched`() {
+        func lists(_ commands: [any ParsableCommand.Type]) -> [any ParsableCommand.Type] {
+            commands.flatMap { command in
+                let children = command.configuration.subcommands
+                return children.isEmpty && command.configuration.abstract.hasPrefix("List")
+                    ? [command] : lists(children)
+            }
+        }
+        let all = lists(ClientCommands.subcommands + ClientCommands.clusterSubcommands)
+
+        let unwatched = all.filter { !$0.helpMessage(columns: 200).contains("--watch") }.map { "\($0)" }
+
+        // The contexts are a file of this machine, and a comparison reads every row.
+        #expect(all.count > 15)
+        #expect(unwatched == ["\(ContextCommand.List.self)", "\(ClusterCompareCommand.self)"])
     }
 
     @Test(arguments: [["--help"], ["help", "work"], ["work", "--help"]])

@@ -171,12 +171,12 @@ import Testing
         #expect(status.verdict == .healthy)
         #expect(
             status.lines(width: nil, style: .plain) == [
-                "HEALTHY  http://h:1, version 1.0.0",
+                "HEALTHY  http://h:1, API of Camunda 1.0.0",
                 "",
-                "NODE  ADDRESS         VERSION  PARTITION  ROLE      HEALTH   STATE",
-                "0     10.0.0.0:26501  1.0.0            1  leader    healthy  active",
-                "1     10.0.0.1:26501  1.0.0            1  follower  healthy  active",
-                "2     10.0.0.2:26501  1.0.0            1  follower  healthy  active",
+                "NODE  ADDRESS         VERSION  GROUP  ROLE      HEALTH   STATE",
+                "0     10.0.0.0:26501  1.0.0        1  leader    healthy  active",
+                "1     10.0.0.1:26501  1.0.0        1  follower  healthy  active",
+                "2     10.0.0.2:26501  1.0.0        1  follower  healthy  active",
                 "",
                 "Active instances  12,345",
                 "Open incidents         0",
@@ -195,7 +195,7 @@ import Testing
 
         #expect(missing.verdict == .degraded)
         #expect(missing.findings.map { $0.text } == ["1 of 3 nodes are missing"])
-        #expect(sick.findings.map { $0.text } == ["partition 1 is dead on node 1"])
+        #expect(sick.findings.map { $0.text } == ["group 1 is dead on node 1"])
     }
 
     @Test func `no leader, a sick leader, a lost partition or a refusing server are unhealthy`() throws {
@@ -204,9 +204,9 @@ import Testing
         let lost = try self.status([self.node(0, self.partition(1, "leader"))], size: 1, partitions: 2)
         let refusing = try self.status([self.node(0, self.partition(1, "leader"))], code: 503, size: 1)
 
-        #expect(leaderless.findings.map { $0.text } == ["partition 1 has no leader"])
+        #expect(leaderless.findings.map { $0.text } == ["group 1 has no leader"])
         #expect(sick.verdict == .unhealthy)
-        #expect(lost.findings.map { $0.text } == ["1 of 2 partitions are on no known node"])
+        #expect(lost.findings.map { $0.text } == ["1 of 2 groups are on no known node"])
         #expect(refusing.verdict == .unhealthy)
     }
 

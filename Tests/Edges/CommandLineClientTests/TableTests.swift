@@ -31,7 +31,7 @@ import Testing
     }
 
     @Test func `the widest column is shortened first`() {
-        let widths = Self.sample().widths(fitting: 90)
+        let widths = Self.sample().layout(fitting: 90).widths
 
         #expect(widths == [16, 31, 5, 32])
     }
@@ -40,6 +40,48 @@ import Testing
         let lines = Self.sample().lines(fitting: 20)
 
         #expect(lines[1].hasPrefix("2251799813685252  a rat…      7  short"))
+    }
+
+    private static func incidents(_ message: String) -> Table {
+        // 2026-03-01 12:05:00 UTC
+        var table = Table(ListFormat.incidents.columns, now: 1_772_366_700)
+        table.append([
+            "2251799813685253", "ACTIVE", "JOB_NO_RETRIES", "2251799813685249", "order-process", "ship-goods",
+            "2026-03-01 12:00:00Z", message,
+        ])
+        return table
+    }
+
+    @Test func `at 80 columns the message gets its own line, and columns go before any text is cut`() {
+        let table = Self.incidents("command ended with exit code 1: the carrier is on strike")
+
+        #expect(
+            table.lines(fitting: 80) == [
+                "KEY               TYPE            INSTANCE          ELEMENT     CREATED",
+                "2251799813685253  JOB_NO_RETRIES  2251799813685249  ship-goods  5m ago",
+                "  command ended with exit code 1: the carrier is on strike",
+            ]
+        )
+        #expect(table.layout(fitting: 80).hidden == ["STATE", "PROCESS"])
+        #expect(table.lines(fitting: 200).count == 2)
+        #expect(table.lines(fitting: nil)[1].contains("order-process  ship-goods  2026-03-01 12:00:00Z  command"))
+    }
+
+    @Test(arguments: [String(repeating: "日", count: 5_000), String(repeating: "word ", count: 5_000)])
+    func `an endless message is wrapped and bounded`(message: String) {
+        let lines = Self.incidents(message).lines(fitting: 80)
+
+        #expect(lines.count == 2 + Table.messageLineLimit)
+        #expect(lines.allSatisfy { TerminalText.width(of: $0) <= 80 } && lines.last?.last == "…")
+    }
+
+    @Test(
+        arguments: [
+            ("2026-03-01 12:04:01Z", "59s ago"), ("2026-03-01 10:05:00+01:00", "3h ago"),
+            ("2026-03-04 12:05:00Z", "in 3d"), ("", ""), ("soon", "soon"),
+        ])
+    func `times become ages`(time: String, age: String) {
+        #expect(TerminalText.age(time, now: 1_772_366_700) == age)
     }
 
     @Test func `control characters never reach the terminal`() {

@@ -89,6 +89,19 @@ import Testing
         #expect(state.step(.polled([])) == [.say("connected again"), .poll(count: 2, isLong: true)])
     }
 
+    @Test func `a worker that is to end by itself gives up on a server that stays away`() {
+        var state = WorkerState(settings: .init(parallel: 1, jobLimit: nil, endsWhenIdle: true))
+        _ = state.step(.started)
+        for _ in 1..<WorkerState.onceAttemptLimit {
+            _ = state.step(.pollFailed("gone", jitter: 1))
+            #expect(state.step(.waited) == [.poll(count: 1, isLong: false)])
+        }
+
+        let last = state.step(.pollFailed("gone", jitter: 1))
+
+        #expect(last == [.finish(ClientFailure(code: .unavailable, message: "gone"))])
+    }
+
     @Test func `the wait for a lost server grows to ten seconds`() {
         var state = self.worker()
         _ = state.step(.started)

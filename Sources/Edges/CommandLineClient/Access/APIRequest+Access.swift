@@ -66,7 +66,11 @@ extension ListFormat {
         let names = members.map(\.value)
         self.init(
             emptyText: none,
-            columns: members.enumerated().map { $0.offset == 0 ? .key($0.element.key) : .text($0.element.key) },
+            columns: members.enumerated().map { index, member in
+                if index == 0 { return .key(member.key) }
+                if member.value.hasSuffix("At") { return .time(member.key) }
+                return member.value == "description" ? .message(member.key) : .text(member.key)
+            },
             cells: { item in names.map { $0.hasSuffix("At") ? TerminalText.timestamp(item.text($0)) : item.text($0) } }
         )
     }

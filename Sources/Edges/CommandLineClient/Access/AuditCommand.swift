@@ -30,7 +30,7 @@ struct AuditCommand: AsyncParsableCommand {
             search.filter = JSONFields(texts: ["actorId": actor, "entityKey": entity, "result": failed ? "FAIL" : nil])
             let format = ListFormat(
                 emptyText: "no entries",
-                columns: [.key("TIME"), .text("WHO"), .text("WHAT"), .text("ON"), .number("STATUS")]
+                columns: [.time("TIME"), .text("WHO"), .text("WHAT"), .text("ON"), .number("STATUS")]
             ) { item in
                 let count = item.digits("count")
                 let about = [item.text("entityKey"), item.text("relatedEntityKey")].filter { !$0.isEmpty }

@@ -273,10 +273,11 @@ private struct MemberList<Family: EntityFamily>: AsyncParsableCommand {
     @Argument(help: "Whose members to list.")
     var id: String
 
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await self.common.perform { session in
+        try await self.common.perform(watch) { session in
             let about = "\(Family.noun) \(self.id)"
             let own = APIRequest(.get, Family.collection, self.id, about: about)
             try await session.connection.send(own)

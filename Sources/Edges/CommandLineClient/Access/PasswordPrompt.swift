@@ -1,26 +1,36 @@
 import Glibc
 
-/// Reads a new password. It is never an argument, which every local user could see.
+/// Reads passwords and tokens. They are never arguments, which every local user could see.
 enum PasswordPrompt {
     /// What a command's help says about it.
     static let explanation = "The password is asked for, or read as one line from standard input."
 
+    /// A new password, which a person types twice.
     static func read(for username: String) throws(ClientFailure) -> String {
+        let password = try Self.secret("New password for \(TerminalText.sanitized(username)): ")
+        guard Self.ask("The same again: ") ?? password == password else {
+            throw .usage("Expected the same password twice")
+        }
+        return password
+    }
+
+    /// From the terminal, or else a line of standard input.
+    static func secret(_ question: String, noun: String = "password") throws(ClientFailure) -> String {
+        guard let line = Self.ask(question) ?? readLine(), !line.isEmpty else {
+            throw .usage("Expected a \(noun) on standard input")
+        }
+        return line
+    }
+
+    /// Asks without showing the answer; nil if standard input is no terminal.
+    static func ask(_ question: String) -> String? {
         var modes = termios()
-        guard tcgetattr(STDIN_FILENO, &modes) == 0 else { return try Self.line() }
+        guard tcgetattr(STDIN_FILENO, &modes) == 0 else { return nil }
         var silent = modes
         silent.c_lflag = silent.c_lflag & ~tcflag_t(ECHO) | tcflag_t(ECHONL)
         tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent)
         defer { tcsetattr(STDIN_FILENO, TCSANOW, &modes) }
-        Console.progress("New password for \(TerminalText.sanitized(username)): ")
-        let password = try Self.line()
-        Console.progress("The same again: ")
-        guard try Self.line() == password else { throw .usage("Expected the same password twice") }
-        return password
-    }
-
-    private static func line() throws(ClientFailure) -> String {
-        guard let line = readLine(), !line.isEmpty else { throw .usage("Expected a password on standard input") }
-        return line
+        Console.progress(question)
+        return readLine() ?? ""
     }
 }

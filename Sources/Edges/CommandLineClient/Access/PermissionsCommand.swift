@@ -23,7 +23,7 @@ struct PermissionsCommand: AsyncParsableCommand {
             search.filter = JSONFields(texts: ["ownerId": self.owner])
             let format = ListFormat(
                 emptyText: "no permissions",
-                columns: [.key("KEY"), .text("OWNER"), .text("TYPE"), .text("ON"), .text("PERMISSIONS")]
+                columns: [.key("KEY"), .text("OWNER"), .text("TYPE"), .text("ON"), .message("PERMISSIONS")]
             ) { item in
                 let names = (item.member("permissionTypes")?.arrayValue ?? []).compactMap(\.stringValue)
                 return [

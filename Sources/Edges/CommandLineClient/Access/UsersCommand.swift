@@ -24,7 +24,10 @@ struct AdminCommand: AsyncParsableCommand {
         @Argument(help: "The administrator's user name.")
         var username: String
 
-        @Option(help: ArgumentHelp("The setup token of the node that is asked.", valueName: "file"))
+        @Option(
+            help: ArgumentHelp("The setup token of the node that is asked.", valueName: "file"),
+            completion: .file()
+        )
         var setupTokenFile: String?
 
         @OptionGroup var common: CommonOptions

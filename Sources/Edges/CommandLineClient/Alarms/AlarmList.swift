@@ -14,7 +14,7 @@ struct AlarmList: Sendable {
         lines +=
             items.isEmpty
             ? ["No open alarms."] : Array(items.map { Self.block($0, width, style) }.joined(separator: [""]))
-        var table = Table([.key("SILENCED"), .key("FROM"), .key("UNTIL"), .text("COMMENT")])
+        var table = Table([.key("SILENCED"), .time("FROM"), .time("UNTIL"), .message("COMMENT")])
         for silence in document.member("silences")?.arrayValue ?? [] {
             let times = ["startsAt", "endsAt"].map { TerminalText.timestamp(silence.text($0)) }
             table.append([silence.text("match")] + times + [silence.text("comment")])
@@ -55,18 +55,7 @@ struct AlarmList: Sendable {
             alarm.text("state") == "cleared"
             ? ["From \(first) to \(last)."]
             : ["Next step: \(alarm.text("nextStep"))", "Since \(first). See \(alarm.text("runbook"))"]
-        return [headline(alarm, style: style)] + ([alarm.text("summary")] + details).flatMap { indented($0, width) }
-    }
-
-    static func indented(_ text: String, _ width: Int?) -> [String] {
-        var lines: [String] = []
-        for word in TerminalText.sanitized(text).split(separator: " ") {
-            if let last = lines.last, TerminalText.width(of: "\(last) \(word)") <= width ?? .max {
-                lines[lines.count - 1] += " \(word)"
-            } else {
-                lines.append("  \(word)")
-            }
-        }
-        return lines
+        let texts = [alarm.text("summary")] + details
+        return [headline(alarm, style: style)] + texts.flatMap { TerminalText.indented($0, width) }
     }
 }

@@ -82,12 +82,13 @@ struct AlarmsCommand: AsyncParsableCommand {
             discussion: "The cluster keeps the last 1,000 entries.\n\nExample:\n  thalweg alarms history | tail"
         )
 
+        @OptionGroup var watch: WatchOption
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await common.perform { session in
+            try await common.perform(watch) { session in
                 let answer = try await session.connection.send(.alarmHistory)
-                var table = Table([.key("TIME"), .key("EVENT"), .key("ALARM"), .text("TEXT")])
+                var table = Table([.time("TIME"), .key("EVENT"), .key("ALARM"), .message("TEXT")])
                 for line in answer.member("items")?.arrayValue ?? [] {
                     table.append(
                         [TerminalText.timestamp(line.text("time"))] + ["event", "subject", "text"].map(line.text)

@@ -52,8 +52,7 @@ struct TopCommand: AsyncParsableCommand {
             let terminal = Terminal.current()
             let rates = recent.count > 1 ? page.rates(since: recent[0]) : [:]
             let lines = warning + page.lines(rates: rates, width: terminal.width, style: terminal.style)
-            // Drawn over the last page, which does not flicker and leaves the terminal nothing to restore.
-            try Console.line("\u{1B}[H" + lines.map { "\u{1B}[K\($0)\n" }.joined() + "\u{1B}[J")
+            try Console.redraw(lines)
             try await Task.sleep(for: .seconds(1))
             do {
                 recent = recent.suffix(4) + [try await read(session)]

@@ -48,7 +48,7 @@ struct TopPage: Sendable {
         let rate = rates.isEmpty ? "" : ", \(TerminalText.grouped(rates.values.reduce(0, +))) commands/s"
         let title = "Seen by node \(nodes.digits("seenBy")): \(running) of \(members.count) nodes up, \(quorum)\(rate)"
         var open = alarms.items.prefix(Self.alarmLimit).flatMap {
-            [AlarmList.headline($0, style: style)] + AlarmList.indented($0.text("summary"), width)
+            [AlarmList.headline($0, style: style)] + TerminalText.indented($0.text("summary"), width)
         }
         let rest = alarms.items.count - Self.alarmLimit
         if rest > 0 { open.append("And \(rest) more: see 'thalweg alarms'.") }

@@ -28,10 +28,11 @@ struct ClusterStatusCommand: AsyncParsableCommand {
     @Flag(name: .customLong("strict"), help: "Treat a degraded cluster as a failure, too.")
     var isStrict = false
 
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await common.perform { session in
+        try await common.perform(watch) { session in
             let view: ClusterView
             do {
                 view = try await session.clusterView()
@@ -62,15 +63,38 @@ struct ClusterMembersCommand: AsyncParsableCommand {
             """
     )
 
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await common.perform { session in
+        try await common.perform(watch) { session in
             let members = try await session.connection.send(.clusterMembers)
             let view = ClusterView(address: session.connection.address.base, status: .null, members: members)
             try session.show(members) {
                 view.memberLines(width: session.terminal.width, style: session.terminal.style)
             }
+        }
+    }
+}
+
+/// `cluster id`.
+struct ClusterIDCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "id",
+        abstract: "Print the id of the cluster, or of a single server.",
+        discussion: """
+            Example:
+              thalweg certs create-ca --out ca --cluster-id "$(thalweg cluster id)"
+            """
+    )
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await common.perform { session in
+            let digits = TerminalText.sanitized(try await session.connection.send(.clusterStatus).text("clusterId"))
+            let id = String(repeating: "0", count: max(0, 16 - digits.count)) + digits
+            try session.show(JSONFields(texts: ["clusterId": id]).value) { [id] }
         }
     }
 }
@@ -171,7 +195,7 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The member's id.", valueName: "node"), transform: NodeArgument.argument)
     var node: NodeArgument
 
-    @Flag(name: .customLong("force"), help: "Ask for it even if too few voters seem to be connected.")
+    @Flag(name: .customLong("force"), help: "Do it even if too few voters seem to be connected, or only one is left.")
     var isForced = false
 
     @OptionGroup var common: CommonOptions
@@ -186,6 +210,10 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
                         "\(objection); bring the others back first, or add --force if this view is wrong"
                     )
                 }
+                let question = "Only one voter would be left, and no second copy of the data. Remove it? (yes/no) "
+                if view.leavesOneVoter(removing: node.number), Console.answer(to: question) != "yes" {
+                    throw ClientFailure.refused("only one voter would be left; add --force if you want that")
+                }
             }
             try await session.remove(node)
             try session.confirm(node, "removed", "node \(node) is removed; stop it, and do not start it again")
@@ -199,8 +227,8 @@ struct ClusterTransferLeaderCommand: AsyncParsableCommand {
         commandName: "transfer-leader",
         abstract: "Hand the leadership of all groups to another voter.",
         discussion: """
-            For maintenance, or to rehearse it. Nothing is lost meanwhile; stopping a node in order does the same by \
-            itself.
+            For maintenance, or to rehearse it. Nothing is lost meanwhile; a node that shuts down gracefully does the \
+            same by itself.
 
             Examples:
               thalweg cluster transfer-leader --server http://10.0.0.1:8080

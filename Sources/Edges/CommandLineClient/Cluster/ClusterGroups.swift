@@ -20,10 +20,11 @@ struct ClusterGroupsCommand: ParsableCommand {
             discussion: example("groups list --server http://10.0.0.1:8080")
         )
 
+        @OptionGroup var watch: WatchOption
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await common.perform { try $0.showGroups(await $0.placement()) }
+            try await common.perform(watch) { try $0.showGroups(await $0.placement()) }
         }
     }
 
@@ -147,10 +148,11 @@ struct ClusterPlanCommand: AsyncParsableCommand {
         transform: DurationArgument.argument
     )
     var wait: DurationArgument?
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await common.perform { try $0.showPlan(await $0.placement(within: wait) { $0.isSettled }) }
+        try await common.perform(watch) { try $0.showPlan(await $0.placement(within: wait) { $0.isSettled }) }
     }
 }
 

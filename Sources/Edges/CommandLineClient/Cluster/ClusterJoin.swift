@@ -40,7 +40,12 @@ extension CommonOptions {
             guard let node = NodeArgument(String(wish.node)) else {
                 throw ClientFailure.usage("Expected a node id from 1 to \(Int32.max), but got \(wish.node)")
             }
-            let view = try await session.clusterView()
+            var view = try await session.clusterView()
+            // A server that has just been opened takes a moment to have an address.
+            for _ in 0..<15 where view.members.allSatisfy(\.address.isEmpty) {
+                try await Task.sleep(for: .milliseconds(200))
+                view = try await session.clusterView()
+            }
             var members = try Self.checked(wish, view, at: session.connection.address.base)
             try await Self.removeReplaced(by: wish, from: &members, session)
             let known = members.first { $0.node == node.number }
@@ -121,7 +126,9 @@ extension CommonOptions {
             )
         }
         guard view.members.contains(where: { $0.hasVote && !$0.address.isEmpty }) else {
-            throw .refused("Expected a cluster at \(server), but that is a single node, which others cannot join")
+            throw .refused(
+                "Expected a cluster at \(server), but that is a single node; run 'thalweg cluster open' there first"
+            )
         }
         guard !wish.isStandby || instanceGroups(view) == 1 else {
             throw .refused(

@@ -160,6 +160,12 @@ struct ClusterView: Equatable, Sendable {
             + "\(majority) are needed: the cluster would stop"
     }
 
+    /// Whether a single voter would be left of two that are both there.
+    func leavesOneVoter(removing node: Int) -> Bool {
+        let voters = members.filter(\.hasVote)
+        return voters.count == 2 && voters.contains { $0.node == node && $0.isConnected }
+    }
+
     private var groups: [JSONValue] { status.member("groups")?.arrayValue ?? [] }
 
     /// What the members have in common, and who keeps it from being more; nil where the server does not say. Nothing is
@@ -203,7 +209,8 @@ struct ClusterView: Equatable, Sendable {
         lines += memberLines(width: width, style: style)
         lines.append("")
         var table = Table([
-            .number("GROUP"), .number("LEADER"), .text("THIS NODE"), .number("TERM"), .number("COMMITTED"),
+            .number("GROUP"), .number("LEADER"), .text("THIS NODE"), .number("TERM").dropped(2),
+            .number("COMMITTED").dropped(1),
             .number("APPLIED"), .number("BEHIND"), .number("HEARD"), .text("DIGEST"),
         ])
         for group in groups {
@@ -214,7 +221,8 @@ struct ClusterView: Equatable, Sendable {
                 group.digits("commitIndex"), group.digits("appliedIndex"),
                 group.member("behind")?.integerValue.map { TerminalText.grouped($0) } ?? "-",
                 group.member("leaderSilenceMilliseconds")?.integerValue.map { "\($0) ms" } ?? "-",
-                digest.isEmpty ? "-" : digest,
+                // Enough to see that two differ.
+                digest.isEmpty ? "-" : width == nil ? digest : String(digest.prefix(8)),
             ])
         }
         return lines + Self.styled(table, width: width, style: style)

@@ -77,7 +77,7 @@ struct CreateAuthorityCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("The folder to write to.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The folder to write to.", valueName: "folder"), completion: .directory)
     var out: String
 
     @Option(help: ArgumentHelp("The cluster's id, 16 hexadecimal digits. Default: by chance.", valueName: "id"))
@@ -119,7 +119,7 @@ struct CreateNodeCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("The authority's folder.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The authority's folder.", valueName: "folder"), completion: .directory)
     var ca: String
 
     @Option(
@@ -130,7 +130,7 @@ struct CreateNodeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A name or IP address of the node; repeatable.", valueName: "name-or-address"))
     var host: [String]
 
-    @Option(help: ArgumentHelp("The folder to write to.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The folder to write to.", valueName: "folder"), completion: .directory)
     var out: String
 
     @OptionGroup var validity: ValidityOptions
@@ -174,10 +174,10 @@ struct RenewCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("The authority's folder.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The authority's folder.", valueName: "folder"), completion: .directory)
     var ca: String
 
-    @Option(help: ArgumentHelp("The node's folder.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The node's folder.", valueName: "folder"), completion: .directory)
     var certs: String
 
     @OptionGroup var validity: ValidityOptions
@@ -224,7 +224,7 @@ struct ShowCertificatesCommand: AsyncParsableCommand {
             """
     )
 
-    @Argument(help: ArgumentHelp("A folder or a file.", valueName: "folder-or-file"))
+    @Argument(help: ArgumentHelp("A folder or a file.", valueName: "folder-or-file"), completion: .file())
     var path: String
 
     @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")

@@ -18,7 +18,8 @@ package struct CommonOptions: ParsableArguments {
         help: ArgumentHelp(
             "PEM file with the certificate authorities to trust. Default: THALWEG_CA_FILE, else the system's.",
             valueName: "file"
-        )
+        ),
+        completion: .file()
     )
     var authorityFile: String?
 
@@ -29,6 +30,17 @@ package struct CommonOptions: ParsableArguments {
         )
     )
     var tenant: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Use these saved settings (see: thalweg context). Default: THALWEG_CONTEXT.",
+            valueName: "name"
+        )
+    )
+    var context: String?
+
+    @Flag(name: .customLong("wide"), help: "Show all columns and exact times, however wide the terminal is.")
+    var isWide = false
 
     @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
     var isJSON = false
@@ -41,8 +53,10 @@ package struct CommonOptions: ParsableArguments {
         do {
             let settings = try self.settings()
             let isJSON = self.isJSON
+            var terminal = Terminal.current()
+            if self.isWide { terminal.width = nil }
             try await ServerConnection.with(settings) { connection in
-                try await body(Session(connection: connection, terminal: Terminal.current(), isJSON: isJSON))
+                try await body(Session(connection: connection, terminal: terminal, isJSON: isJSON))
             }
         } catch let failure as ClientFailure {
             Self.report(failure, isJSON: self.isJSON)
@@ -51,24 +65,14 @@ package struct CommonOptions: ParsableArguments {
     }
 
     private func settings() throws(ClientFailure) -> ConnectionSettings {
-        let text = self.url ?? SystemText.environment("THALWEG_URL") ?? ServerAddress.standard
-        var addresses: [ServerAddress] = []
-        for part in text.split(separator: ",", omittingEmptySubsequences: false) {
-            addresses.append(try ServerAddress(String(part)))
+        let options = ClientContext(url: self.url, authorityFile: self.authorityFile, tenant: self.tenant)
+        let file = try ContextFile.load()
+        let name = self.context ?? SystemText.environment("THALWEG_CONTEXT")
+        var chosen = try file.choose(named: name, options: options, environment: .init(SystemText.environment))
+        if let user = chosen.user, chosen.password == nil, chosen.token == nil {
+            chosen.password = PasswordPrompt.ask("Password of \(TerminalText.sanitized(user)): ")
         }
-        return ConnectionSettings(
-            address: addresses[0],
-            credentials: try Credentials(
-                token: SystemText.environment("THALWEG_TOKEN"),
-                user: SystemText.environment("THALWEG_USER"),
-                password: SystemText.environment("THALWEG_PASSWORD")
-            ),
-            authorityFile: self.authorityFile ?? SystemText.environment("THALWEG_CA_FILE"),
-            otherAddresses: Array(addresses.dropFirst()),
-            certificateFile: SystemText.environment("THALWEG_CERT_FILE"),
-            keyFile: SystemText.environment("THALWEG_KEY_FILE"),
-            tenant: self.tenant ?? SystemText.environment("THALWEG_TENANT")
-        )
+        return try chosen.settings()
     }
 
     /// Tells a failure: one sentence, or one JSON object under `--json`.
@@ -110,7 +114,7 @@ struct Session: Sendable {
         isQuiet: Bool = false,
         _ work: () async throws -> Result
     ) async rethrows -> Result {
-        guard self.terminal.showsProgress, !isQuiet else { return try await work() }
+        guard self.terminal.showsProgress, !isQuiet, CapturedOutput.current == nil else { return try await work() }
         // The child ends with this scope, which cancels and awaits it.
         async let _: Void = Self.tick(label)
         return try await work()

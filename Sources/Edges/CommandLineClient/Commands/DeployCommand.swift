@@ -18,7 +18,7 @@ struct DeployCommand: AsyncParsableCommand {
             """
     )
 
-    @Argument(help: ArgumentHelp("Models (.bpmn) and linked resources.", valueName: "file"))
+    @Argument(help: ArgumentHelp("Models (.bpmn) and linked resources.", valueName: "file"), completion: .file())
     var files: [String]
 
     @OptionGroup var common: CommonOptions
@@ -55,7 +55,7 @@ struct DeployCommand: AsyncParsableCommand {
 
     /// A table of what was deployed.
     static func lines(_ answer: JSONValue, width: Int?) -> [String] {
-        var table = Table([.text("KIND"), .text("ID"), .number("VERSION"), .key("KEY"), .text("FILE")])
+        var table = Table([.text("KIND"), .text("ID"), .number("VERSION"), .key("KEY"), .text("FILE").dropped(1)])
         for entry in answer.member("deployments")?.arrayValue ?? [] {
             for kind in DeployedKind.all {
                 guard let item = entry.member(kind.member) else { continue }

@@ -166,7 +166,7 @@ struct InstanceDetails: Equatable, Sendable {
         let tree = ElementTree(items: self.elements.items, parents: self.parents)
         lines += self.section("Elements", self.elements, tree.table(), width, style)
         if let way = InstanceWaits.way(self.elements.items) {
-            lines += ["", style.strong("Way taken"), "  " + TerminalText.sanitized(way)]
+            lines += ["", style.strong("Way taken")] + TerminalText.indented(way, width)
         }
         let waits = self.waits.table(
             jobs: self.jobs.items,

@@ -20,7 +20,7 @@ struct LintCommand: ParsableCommand {
             """
     )
 
-    @Argument(help: ArgumentHelp("Models to check (.bpmn).", valueName: "file"))
+    @Argument(help: ArgumentHelp("Models to check (.bpmn).", valueName: "file"), completion: .file())
     var files: [String]
 
     @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")

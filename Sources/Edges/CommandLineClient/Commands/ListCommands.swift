@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterCertificates
 import JSON
 
 /// `instances`: lists process instances.
@@ -38,6 +39,18 @@ struct InstancesCommand: AsyncParsableCommand {
     )
     var variables: [VariableCondition] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Only those started since then: 2h for two hours ago, or 2026-03-01T12:00:00Z.",
+            valueName: "time"
+        ),
+        transform: Self.time
+    )
+    var since: String?
+
+    @Option(help: ArgumentHelp("Only those started before then.", valueName: "time"), transform: Self.time)
+    var until: String?
+
     @OptionGroup var list: ListOptions
     @OptionGroup var common: CommonOptions
 
@@ -49,8 +62,18 @@ struct InstancesCommand: AsyncParsableCommand {
                 hasIncident: self.hasIncident ? true : nil
             )
             if !self.variables.isEmpty { search.filter["variables"] = .array(self.variables.map(\.filter)) }
+            let span = JSONFields(texts: ["$gte": self.since, "$lt": self.until])
+            if !span.isEmpty { search.filter["startDate"] = span.value }
             try await session.list(search, options: self.list, format: .processInstances)
         }
+    }
+
+    private static func time(_ text: String) throws -> String {
+        let ago = DurationArgument(parsing: text).map { UTCTime.now() - $0.milliseconds / 1_000 }
+        guard let seconds = ago ?? UTCTime.seconds(text) else {
+            throw ValidationError("Expected a duration like 2h, or a time like 2026-03-01T12:00:00Z")
+        }
+        return UTCTime.text(seconds)
     }
 }
 

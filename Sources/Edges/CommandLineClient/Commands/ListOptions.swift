@@ -1,7 +1,7 @@
 import ArgumentParser
 import JSON
 
-/// `--limit` and `--all`, for the commands that list.
+/// `--limit`, `--all`, `--stale` and `--watch`, for the commands that list.
 struct ListOptions: ParsableArguments {
     /// What one request asks for while everything is streamed.
     static let streamedPageLimit = 500
@@ -12,7 +12,16 @@ struct ListOptions: ParsableArguments {
     @Flag(name: .customLong("all"), help: "Show everything, page by page.")
     var isUnlimited = false
 
+    @Flag(
+        name: .customLong("stale"),
+        help: "Show what the node has, without asking the leader. Works without a quorum."
+    )
+    var isStale = false
+
+    @OptionGroup var watch: WatchOption
+
     func validate() throws {
+        if self.isUnlimited, self.watch.isOn { throw ValidationError("Expected --watch with --limit, not with --all") }
         guard self.limit >= 1, self.limit <= 1_000_000 else {
             throw ValidationError("Expected a limit of 1 to 1000000, but got \(self.limit)")
         }
@@ -35,20 +44,25 @@ struct ListFormat: Sendable {
 extension Session {
     /// Prints what `search` finds: JSON lines, or a table whose column widths come from the first page.
     func list(_ search: SearchRequest, options: ListOptions, format: ListFormat) async throws {
+        try await self.watching(options.watch) { try await self.listOnce(search, options, format) }
+    }
+
+    private func listOnce(_ search: SearchRequest, _ options: ListOptions, _ format: ListFormat) async throws {
         var shown = 0
         var cursor: String? = nil
-        var widths: [Int]? = nil
+        var layout: Table.Layout? = nil
         var total = 0
         while true {
             let pageLimit = options.room(after: shown)
             guard pageLimit > 0 else { break }
-            let request = search.page(limit: pageLimit, after: cursor)
+            var request = search.page(limit: pageLimit, after: cursor)
+            request.isStale = options.isStale
             let answer = try await self.withProgress({ "reading \(search.subject)" }) {
                 try await self.connection.send(request)
             }
             let page = try SearchPage(answer)
             total = page.totalItems
-            try self.show(page, format: format, widths: &widths)
+            try self.show(page, format: format, layout: &layout)
             shown += page.items.count
             let next = page.cursor(afterPageOf: pageLimit)
             // A server that repeats a cursor would otherwise be read for ever.
@@ -56,6 +70,9 @@ extension Session {
             cursor = next
         }
         guard !self.isJSON else { return }
+        if let hidden = layout?.hidden, !hidden.isEmpty {
+            Console.note("--wide also shows \(hidden.joined(separator: ", "))")
+        }
         if shown == 0 {
             Console.note(format.emptyText)
         } else if !options.isUnlimited, total > shown {
@@ -63,7 +80,7 @@ extension Session {
         }
     }
 
-    private func show(_ page: SearchPage, format: ListFormat, widths: inout [Int]?) throws(ClientFailure) {
+    private func show(_ page: SearchPage, format: ListFormat, layout: inout Table.Layout?) throws(ClientFailure) {
         if self.isJSON {
             try Console.lines(page.items.map { $0.compactText })
             return
@@ -71,16 +88,8 @@ extension Session {
         guard !page.items.isEmpty else { return }
         var table = Table(format.columns)
         for item in page.items { table.append(format.cells(item)) }
-        var lines: [String] = []
-        let columnWidths: [Int]
-        if let widths {
-            columnWidths = widths
-        } else {
-            columnWidths = table.widths(fitting: self.terminal.width)
-            widths = columnWidths
-            lines.append(self.terminal.style.strong(table.heading(widths: columnWidths)))
-        }
-        lines += table.rows.map { table.line($0, widths: columnWidths) }
-        try Console.lines(lines)
+        let used = layout ?? table.layout(fitting: self.terminal.width)
+        try Console.lines((layout == nil ? [self.terminal.style.strong(table.heading(used))] : []) + table.body(used))
+        layout = used
     }
 }

@@ -101,7 +101,12 @@ struct ResolveCommand: AsyncParsableCommand {
             }
             try await session.forEach(self.keys) { key in
                 try await self.giveRetries(key, session)
-                try await session.connection.send(.resolve(key.text))
+                do {
+                    try await session.connection.send(.resolve(key.text))
+                } catch let failure as ClientFailure where failure.message.contains("update its retries") {
+                    let text = "the job of incident \(key) has no retries left; run: thalweg resolve \(key) --retries 3"
+                    throw ClientFailure(code: failure.code, message: text, status: failure.status)
+                }
                 try session.confirm("incidentKey", key, "resolved", "incident \(key) resolved")
             }
         }

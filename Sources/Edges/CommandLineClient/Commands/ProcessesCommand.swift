@@ -55,6 +55,7 @@ struct ProcessesShowCommand: AsyncParsableCommand {
     @Option(help: "Show at most this many versions.")
     var limit: Int = 20
 
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
@@ -64,7 +65,7 @@ struct ProcessesShowCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await self.common.perform { session in
+        try await self.common.perform(watch) { session in
             var search = SearchRequest.definitions
             search.filter["processDefinitionId"] = .string(self.processID)
             search.sortField = "version"
@@ -76,7 +77,8 @@ struct ProcessesShowCommand: AsyncParsableCommand {
                 )
             }
             var table = Table([
-                .number("VERSION"), .text("TAG"), .key("KEY"), .number("ACTIVE"), .text("NAME"), .text("FILE"),
+                .number("VERSION"), .text("TAG"), .key("KEY"), .number("ACTIVE"), .text("NAME").dropped(2),
+                .text("FILE").dropped(1),
             ])
             for item in page.items {
                 let count = try await Self.activeInstances(of: item.text("processDefinitionKey"), session)
@@ -132,7 +134,10 @@ extension SearchRequest {
 extension ListFormat {
     fileprivate static let processes = ListFormat(
         emptyText: "no processes",
-        columns: [.text("PROCESS"), .text("NAME"), .number("VERSION"), .text("TAG"), .key("KEY"), .text("FILE")],
+        columns: [
+            .text("PROCESS"), .text("NAME").dropped(3), .number("VERSION"), .text("TAG").dropped(2), .key("KEY"),
+            .text("FILE").dropped(1),
+        ],
         cells: { item in
             [
                 item.text("processDefinitionId"), item.text("name"), item.digits("version"), item.text("versionTag"),

@@ -26,17 +26,18 @@ struct QuarantineListCommand: AsyncParsableCommand {
             """
     )
 
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await self.common.perform { session in
+        try await self.common.perform(watch) { session in
             let answer = try await session.connection.send(.quarantines)
             try session.show(answer) { Self.lines(answer, width: session.terminal.width) }
         }
     }
 
     private static func lines(_ answer: JSONValue, width: Int?) -> [String] {
-        var table = Table([.key("SUBJECT"), .number("GROUP"), .key("INCIDENT"), .text("SINCE"), .text("REASON")])
+        var table = Table([.key("SUBJECT"), .number("GROUP"), .key("INCIDENT"), .time("SINCE"), .message("REASON")])
         for item in answer.member("items")?.arrayValue ?? [] {
             table.append([
                 item.text("subject"), item.digits("group"), item.text("incidentKey"),

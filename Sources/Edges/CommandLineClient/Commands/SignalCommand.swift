@@ -31,6 +31,12 @@ struct SignalCommand: AsyncParsableCommand {
     @OptionGroup var list: ListOptions
     @OptionGroup var common: CommonOptions
 
+    func validate() throws {
+        guard self.listsWaiting || !self.list.watch.isOn else {
+            throw ValidationError("Expected --waiting with --watch")
+        }
+    }
+
     func run() async throws {
         try await self.common.perform { session in
             if self.listsWaiting {
@@ -65,7 +71,7 @@ struct SignalCommand: AsyncParsableCommand {
 extension ListFormat {
     fileprivate static let signalSubscriptions = ListFormat(
         emptyText: "nobody waits for this signal",
-        columns: [.key("KEY"), .text("PROCESS"), .text("ELEMENT"), .key("INSTANCE")],
+        columns: [.key("KEY").dropped(1), .text("PROCESS"), .text("ELEMENT"), .key("INSTANCE")],
         cells: { item in
             [
                 item.text("signalSubscriptionKey"), item.text("processDefinitionId"), item.text("elementId"),

@@ -100,6 +100,13 @@ struct StartCommand: AsyncParsableCommand {
             try await session.withProgress(label, isQuiet: isQuiet) {
                 try await self.startAll(session, variables: variables, counter: counter)
             }
+        } catch let failure as ClientFailure where total == 1 && failure.status == 504 {
+            guard let key = failure.processInstanceKey else { throw failure }
+            // Scripts get the key where they get it without --await.
+            try session.show(JSONFields(texts: ["processInstanceKey": key]).value) { [key] }
+            let text =
+                "instance \(key) was started, but has not ended yet; follow it with: thalweg instance \(key) --watch"
+            throw ClientFailure(code: failure.code, message: text, status: failure.status)
         } catch let failure as ClientFailure where total > 1 {
             let text = "after \(counter.value) of \(total) instances: \(failure.message)"
             throw ClientFailure(code: failure.code, message: text, status: failure.status)

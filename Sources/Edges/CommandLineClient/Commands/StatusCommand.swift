@@ -23,10 +23,11 @@ struct StatusCommand: AsyncParsableCommand {
     @Flag(name: .customLong("strict"), help: "Treat a degraded cluster as a failure, too.")
     var isStrict = false
 
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await self.common.perform { session in
+        try await self.common.perform(watch) { session in
             let status: ClusterStatus
             do {
                 status = try await session.withProgress({ "asking \(session.connection.address.base)" }) {

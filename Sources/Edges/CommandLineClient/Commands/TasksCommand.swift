@@ -6,7 +6,10 @@ struct TasksCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tasks",
         abstract: "List, assign and complete user tasks.",
-        subcommands: [TasksListCommand.self, TasksAssignCommand.self, TasksCompleteCommand.self],
+        subcommands: [
+            TasksListCommand.self, TasksClaimCommand.self, TasksAssignCommand.self, TasksUnassignCommand.self,
+            TasksCompleteCommand.self,
+        ],
         defaultSubcommand: TasksListCommand.self
     )
 }
@@ -75,6 +78,56 @@ struct TasksAssignCommand: AsyncParsableCommand {
                 .assignUserTask(self.key.text, user: self.user, allowOverride: !self.isKept)
             )
             try session.confirm("userTaskKey", self.key, "assigned", "user task \(self.key) assigned to \(self.user)")
+        }
+    }
+}
+
+/// `tasks claim`.
+struct TasksClaimCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "claim",
+        abstract: "Take a user task that nobody has. Needs a login."
+    )
+
+    @Argument(help: "Key of the user task.", transform: KeyArgument.argument)
+    var key: KeyArgument
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await self.common.perform { session in
+            guard session.connection.credentials != .none else {
+                throw ClientFailure.usage(
+                    "Expected a login; without one use: thalweg tasks assign KEY --user NAME --keep"
+                )
+            }
+            let me = APIRequest(.get, "authentication", "me", about: "your account")
+            let user = try await session.connection.send(me).text("username")
+            try await session.connection.send(.assignUserTask(self.key.text, user: user, allowOverride: false))
+            try session.confirm("userTaskKey", self.key, "assigned", "user task \(self.key) assigned to \(user)")
+        }
+    }
+}
+
+/// `tasks unassign`.
+struct TasksUnassignCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "unassign",
+        abstract: "Take a user task from its assignee, so that others can claim it."
+    )
+
+    @Argument(help: "Key of the user task.", transform: KeyArgument.argument)
+    var key: KeyArgument
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await self.common.perform { session in
+            let about = "user task \(self.key)"
+            try await session.connection.send(
+                APIRequest(.delete, "user-tasks", self.key.text, "assignee", about: about)
+            )
+            try session.confirm("userTaskKey", self.key, "unassigned", "\(about) has no assignee")
         }
     }
 }

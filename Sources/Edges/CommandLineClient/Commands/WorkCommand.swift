@@ -31,9 +31,9 @@ struct WorkCommand: AsyncParsableCommand {
             When the time is over, SIGTERM and three seconds later SIGKILL go to the command's process group. A job \
             may be worked on twice (for example when this machine loses power), so commands should be repeatable.
 
-            SIGINT or SIGTERM ends the worker in order: it takes no more jobs and waits for the running ones. A second \
-            one kills them; their jobs are offered again when their time is over. When the server is away, the worker \
-            waits for it to come back.
+            SIGINT or SIGTERM stops the worker gracefully: it takes no more jobs and waits for the running ones. A \
+            second one kills them; their jobs are offered again when their time is over. When the server is away, the \
+            worker waits for it to come back; with --once it gives up after a few seconds.
 
             Examples:
               thalweg work charge-card --exec ./charge-card.sh
@@ -145,7 +145,7 @@ struct WorkCommand: AsyncParsableCommand {
                 outputLimitBytes: self.outputLimitBytes
             ),
             onReport: { report in try Console.line(isJSON ? report.document.compactText : report.line) },
-            onNote: { text in Console.note(TerminalText.sanitized(text)) }
+            onNote: { text in Console.note(TerminalText.sanitizedLines(text)) }
         )
     }
 }

@@ -26,7 +26,8 @@ struct CertificateReport: Sendable {
     /// The table, then one line for each certificate that needs attention.
     func lines(width: Int?, style: TextStyle) -> [String] {
         var table = Table([
-            .text("FILE"), .key("SUBJECT"), .key("CLUSTER"), .text("HOSTS"), .key("VALID UNTIL"), .text("LEFT"),
+            .text("FILE"), .key("SUBJECT"), .key("CLUSTER").dropped(1), .text("HOSTS").dropped(2), .key("VALID UNTIL"),
+            .text("LEFT"),
         ])
         for summary in self.summaries {
             table.append([

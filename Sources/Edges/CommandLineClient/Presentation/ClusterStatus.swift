@@ -39,12 +39,12 @@ struct ClusterStatus: Equatable, Sendable {
         for id in ids.sorted() where id != previous {
             previous = id
             let replicas = partitions.filter { $0.id == id }
-            if !replicas.contains(where: { $0.role == "leader" }) { severe.append("partition \(id) has no leader") }
+            if !replicas.contains(where: { $0.role == "leader" }) { severe.append("group \(id) has no leader") }
         }
         let seen = Set(ids).count
-        if seen < expected { severe.append("\(expected - seen) of \(expected) partitions are on no known node") }
+        if seen < expected { severe.append("\(expected - seen) of \(expected) groups are on no known node") }
         for replica in partitions where replica.health == "unhealthy" || replica.health == "dead" {
-            let text = "partition \(replica.id) is \(replica.health) on node \(replica.node)"
+            let text = "group \(replica.id) is \(replica.health) on node \(replica.node)"
             if replica.role == "leader" { severe.append(text) } else { mild.append(text) }
         }
         let size = self.topology.member("clusterSize")?.integerValue ?? 0
@@ -125,12 +125,12 @@ struct ClusterStatus: Equatable, Sendable {
 
     private var versionText: String {
         let version = self.topology.text("gatewayVersion")
-        return version.isEmpty ? "" : TerminalText.sanitized(", version \(version)")
+        return version.isEmpty ? "" : TerminalText.sanitized(", API of Camunda \(version)")
     }
 
     private func nodeLines(width: Int?, style: TextStyle) -> [String] {
         var table = Table([
-            .key("NODE"), .text("ADDRESS"), .text("VERSION"), .number("PARTITION"), .text("ROLE"), .text("HEALTH"),
+            .key("NODE"), .text("ADDRESS"), .text("VERSION"), .number("GROUP"), .text("ROLE"), .text("HEALTH"),
             .text("STATE"),
         ])
         for node in self.nodes {

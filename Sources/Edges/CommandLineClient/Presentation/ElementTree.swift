@@ -53,7 +53,8 @@ struct ElementTree: Equatable, Sendable {
     /// The table for people.
     func table() -> Table {
         var table = Table([
-            .text("ELEMENT"), .text("TYPE"), .text("STATE"), .key("KEY"), .text("STARTED"), .text("ENDED"),
+            .text("ELEMENT"), .text("TYPE").dropped(2), .text("STATE"), .key("KEY"), .time("STARTED").dropped(3),
+            .time("ENDED").dropped(1),
         ])
         for line in self.lines {
             let item = line.item

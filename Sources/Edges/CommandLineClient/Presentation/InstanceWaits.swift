@@ -36,7 +36,7 @@ struct InstanceWaits: Equatable, Sendable {
             let text = "process instance \(item.text("processInstanceKey")) of \(item.text("processDefinitionId"))"
             return (names[item.text("parentElementInstanceKey")] ?? "", text + incident)
         }
-        var table = Table([.text("ELEMENT"), .key("WAITS FOR")])
+        var table = Table([.text("ELEMENT"), .message("WAITS FOR")])
         for wait in waits { table.append([wait.element, wait.text]) }
         return table
     }

@@ -5,7 +5,8 @@ extension ListFormat {
     static let processInstances = ListFormat(
         emptyText: "no process instances",
         columns: [
-            .key("KEY"), .text("PROCESS"), .number("VERSION"), .text("STATE"), .text("STARTED"), .text("ENDED"),
+            .key("KEY"), .text("PROCESS"), .number("VERSION").dropped(1), .text("STATE"), .time("STARTED"),
+            .time("ENDED").dropped(2),
         ],
         cells: { item in
             let state = item.text("state") + (item.member("hasIncident")?.boolValue == true ? " !" : "")
@@ -20,8 +21,8 @@ extension ListFormat {
     static let incidents = ListFormat(
         emptyText: "no incidents",
         columns: [
-            .key("KEY"), .text("STATE"), .text("TYPE"), .key("INSTANCE"), .text("PROCESS"), .text("ELEMENT"),
-            .text("CREATED"), .text("MESSAGE"),
+            .key("KEY"), .text("STATE").dropped(1), .text("TYPE").dropped(3), .key("INSTANCE"),
+            .text("PROCESS").dropped(2), .text("ELEMENT"), .time("CREATED").dropped(4), .message("MESSAGE"),
         ],
         cells: { item in
             [
@@ -35,8 +36,8 @@ extension ListFormat {
     static let jobs = ListFormat(
         emptyText: "no jobs",
         columns: [
-            .key("KEY"), .text("TYPE"), .text("STATE"), .number("RETRIES"), .key("INSTANCE"), .text("ELEMENT"),
-            .text("WORKER"), .text("DEADLINE"), .text("ERROR"),
+            .key("KEY"), .text("TYPE"), .text("STATE"), .number("RETRIES"), .key("INSTANCE").dropped(4),
+            .text("ELEMENT").dropped(2), .text("WORKER").dropped(1), .time("DEADLINE").dropped(3), .message("ERROR"),
         ],
         cells: { item in
             let code = item.text("errorCode")
@@ -52,8 +53,9 @@ extension ListFormat {
     static let userTasks = ListFormat(
         emptyText: "no user tasks",
         columns: [
-            .key("KEY"), .text("NAME"), .text("STATE"), .text("ASSIGNEE"), .text("CANDIDATES"), .number("PRIORITY"),
-            .text("DUE"), .key("INSTANCE"), .text("PROCESS"),
+            .key("KEY"), .text("NAME"), .text("STATE").dropped(4), .text("ASSIGNEE"), .text("CANDIDATES").dropped(5),
+            .number("PRIORITY").dropped(1), .time("DUE").dropped(6), .key("INSTANCE").dropped(3),
+            .text("PROCESS").dropped(2),
         ],
         cells: { item in
             let candidates = ["candidateUsers", "candidateGroups"].flatMap { name in
@@ -71,7 +73,7 @@ extension ListFormat {
 
     static let variables = ListFormat(
         emptyText: "no variables",
-        columns: [.text("NAME"), .key("SCOPE"), .text("VALUE")],
+        columns: [.text("NAME"), .key("SCOPE"), .message("VALUE")],
         cells: { item in
             let cut = item.member("isTruncated")?.boolValue == true ? " (cut off)" : ""
             return [item.text("name"), item.text("scopeKey"), item.text("value") + cut]

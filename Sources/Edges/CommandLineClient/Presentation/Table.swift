@@ -1,12 +1,17 @@
-/// A table for people: columns as wide as their content, shrunk from the widest to fit the terminal.
+import ClusterCertificates
+
+/// A table for people: columns as wide as their content.
 ///
-/// Keys are what an operator copies into the next command, so a key column is never shortened, even when the line then
-/// runs over the edge.
+/// On a terminal, times are ages. Where that is too narrow, first the message gets lines of its own, then the columns
+/// go that can be spared, and only then are texts cut. Keys are what an operator copies into the next command, so they
+/// are never cut, even when the line then runs over the edge.
 struct Table: Equatable, Sendable {
     /// One column: heading and how its cells behave.
     struct Column: Equatable, Sendable {
         let title: String
         let kind: Kind
+        /// When it is left out for lack of room: the lowest first; nil never.
+        var dropRank: Int?
 
         /// How cells of a column are laid out.
         enum Kind: Equatable, Sendable {
@@ -16,81 +21,123 @@ struct Table: Equatable, Sendable {
             case text
             /// A number; right-aligned and never shortened.
             case number
+            /// What `TerminalText.timestamp` returns.
+            case time
+            /// A sentence, in the last column.
+            case message
         }
 
         static func key(_ title: String) -> Column { Column(title: title, kind: .key) }
         static func text(_ title: String) -> Column { Column(title: title, kind: .text) }
         static func number(_ title: String) -> Column { Column(title: title, kind: .number) }
+        static func time(_ title: String) -> Column { Column(title: title, kind: .time) }
+        static func message(_ title: String) -> Column { Column(title: title, kind: .message) }
+
+        func dropped(_ rank: Int) -> Column { Column(title: self.title, kind: self.kind, dropRank: rank) }
+    }
+
+    /// What is shown where. Further pages of a list keep that of the first.
+    struct Layout: Equatable, Sendable {
+        /// Nil shows everything as it is.
+        let terminalWidth: Int?
+        /// By column; nil for one that is not in the row's line.
+        var widths: [Int?]
+        /// Titles of the columns that have content and are not shown.
+        var hidden: [String] = []
+
+        fileprivate var excess: Int {
+            let shown = self.widths.compactMap { $0 }
+            return shown.reduce(0, +) + Table.gap * max(0, shown.count - 1) - (self.terminalWidth ?? .max / 2)
+        }
     }
 
     /// Text columns are not squeezed below this.
     static let textWidthMinimum = 6
     /// Spaces between two columns.
     static let gap = 2
+    static let messageLineLimit = 6
 
     let columns: [Column]
     private(set) var rows: [[String]] = []
+    /// What ages are counted from, in seconds since 1970.
+    private let now: Int64
 
-    init(_ columns: [Column]) {
+    init(_ columns: [Column], now: Int64 = UTCTime.now()) {
         self.columns = columns
+        self.now = now
     }
 
     /// Appends a row; missing cells are empty, surplus ones are dropped, control characters are blanked.
     mutating func append(_ cells: [String]) {
-        var row: [String] = []
-        for index in self.columns.indices {
-            row.append(index < cells.count ? TerminalText.sanitized(cells[index]) : "")
-        }
-        self.rows.append(row)
+        self.rows.append(self.columns.indices.map { $0 < cells.count ? TerminalText.sanitized(cells[$0]) : "" })
     }
 
-    /// The width of each column when the whole table may take `terminalWidth` columns (nil: as wide as needed).
-    func widths(fitting terminalWidth: Int?) -> [Int] {
-        var widths = self.columns.map { TerminalText.width(of: $0.title) }
-        for row in self.rows {
-            for index in self.columns.indices {
-                widths[index] = max(widths[index], TerminalText.width(of: row[index]))
-            }
+    /// The layout when the whole table may take `terminalWidth` columns (nil: as wide as needed).
+    func layout(fitting terminalWidth: Int?) -> Layout {
+        let rows = self.rows.map { self.cells($0, withAges: terminalWidth != nil) }
+        let contents = self.columns.indices.map { index in rows.map { TerminalText.width(of: $0[index]) }.max() ?? 0 }
+        let widths = zip(self.columns, contents).map { max(TerminalText.width(of: $0.title), $1) }
+        var layout = Layout(terminalWidth: terminalWidth, widths: widths)
+        let spare = self.columns.indices.compactMap { index -> (rank: Int, index: Int)? in
+            if self.columns[index].kind == .message { return (-2, index) }
+            return self.columns[index].dropRank.map { (contents[index] == 0 ? -1 : $0, index) }
         }
-        guard let terminalWidth else { return widths }
-        let gaps = Self.gap * max(0, self.columns.count - 1)
-        var excess = widths.reduce(0, +) + gaps - terminalWidth
-        while excess > 0 {
+        for (rank, index) in spare.sorted(by: <) where layout.excess > 0 {
+            layout.widths[index] = nil
+            if rank >= 0 { layout.hidden.append(self.columns[index].title) }
+        }
+        self.cutTexts(&layout)
+        return layout
+    }
+
+    private func cutTexts(_ layout: inout Layout) {
+        while layout.excess > 0 {
+            let widths = layout.widths.map { $0 ?? 0 }
             let shrinkable = self.columns.indices.filter {
                 self.columns[$0].kind == .text && widths[$0] > Self.textWidthMinimum
             }
-            guard let widest = shrinkable.max(by: { widths[$0] < widths[$1] }) else { break }
-            // Down to the next widest at once, so that the loop is bounded by the number of columns.
+            guard let widest = shrinkable.max(by: { widths[$0] < widths[$1] }) else { return }
+            // Down to the next widest at once, so that a very long text takes few rounds.
             let others = shrinkable.filter { $0 != widest }.map { widths[$0] }
             let floor = max(Self.textWidthMinimum, min(others.max() ?? 0, widths[widest] - 1))
-            let cut = min(excess, widths[widest] - floor)
-            widths[widest] -= cut
-            excess -= cut
+            layout.widths[widest] = max(floor, widths[widest] - layout.excess)
         }
-        return widths
     }
 
-    /// The heading line for columns of these widths.
-    func heading(widths: [Int]) -> String {
-        self.line(self.columns.map { $0.title }, widths: widths)
-    }
+    func heading(_ layout: Layout) -> String { self.line(self.columns.map { $0.title }, layout) }
 
-    /// One line of cells for columns of these widths, without spaces at its end.
-    func line(_ cells: [String], widths: [Int]) -> String {
-        var text = ""
-        for (index, column) in self.columns.enumerated() {
-            if index > 0 { text += String(repeating: " ", count: Self.gap) }
-            let cell = column.kind == .text ? TerminalText.truncated(cells[index], to: widths[index]) : cells[index]
-            text += TerminalText.padded(cell, to: widths[index], isRight: column.kind == .number)
+    /// The lines of all rows.
+    func body(_ layout: Layout) -> [String] {
+        self.rows.flatMap { row in
+            let line = self.line(self.cells(row, withAges: layout.terminalWidth != nil), layout)
+            guard let index = self.columns.firstIndex(where: { $0.kind == .message }), layout.widths[index] == nil
+            else { return [line] }
+            return [line] + TerminalText.indented(row[index], layout.terminalWidth, lineLimit: Self.messageLineLimit)
         }
-        while text.last == " " { text.removeLast() }
-        return text
     }
 
     /// All lines, heading first; nothing at all when there is no row.
     func lines(fitting terminalWidth: Int?) -> [String] {
         guard !self.rows.isEmpty else { return [] }
-        let widths = self.widths(fitting: terminalWidth)
-        return [self.heading(widths: widths)] + self.rows.map { self.line($0, widths: widths) }
+        let layout = self.layout(fitting: terminalWidth)
+        return [self.heading(layout)] + self.body(layout)
+    }
+
+    private func cells(_ row: [String], withAges: Bool) -> [String] {
+        zip(self.columns, row).map { $0.kind == .time && withAges ? TerminalText.age($1, now: self.now) : $1 }
+    }
+
+    /// One line of cells, without spaces at its end.
+    private func line(_ cells: [String], _ layout: Layout) -> String {
+        var text = self.columns.indices.compactMap { index in
+            layout.widths[index].map { width in
+                let kind = self.columns[index].kind
+                let isCut = kind == .text && layout.terminalWidth != nil
+                let cell = isCut ? TerminalText.truncated(cells[index], to: width) : cells[index]
+                return TerminalText.padded(cell, to: width, isRight: kind == .number)
+            }
+        }.joined(separator: String(repeating: " ", count: Self.gap))
+        while text.last == " " { text.removeLast() }
+        return text
     }
 }

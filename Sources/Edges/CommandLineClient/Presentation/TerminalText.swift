@@ -1,3 +1,5 @@
+import ClusterCertificates
+
 /// What a text needs before it may be shown on a terminal: control characters out, width known, length bounded.
 ///
 /// Everything a server answers is somebody's input; an escape sequence in a variable must not repaint the operator's
@@ -74,6 +76,41 @@ enum TerminalText {
         guard missing > 0 else { return text }
         let fill = String(repeating: " ", count: missing)
         return isRight ? fill + text : text + fill
+    }
+
+    /// `text` as indented lines of at most `columns`. A word is only broken where it is longer than a line.
+    static func indented(_ text: String, _ columns: Int?, lineLimit: Int = .max) -> [String] {
+        let room = max(2, (columns ?? .max) - 2)
+        var lines: [String] = []
+        for word in Self.sanitized(text).split(separator: " ") where lines.count <= lineLimit {
+            if let last = lines.last, Self.width(of: "\(last) \(word)") <= room {
+                lines[lines.count - 1] += " \(word)"
+                continue
+            }
+            var used = room
+            for character in word where lines.count <= lineLimit {
+                let width = Self.width(of: character)
+                if lines.isEmpty || width > room - used {
+                    lines.append("")
+                    used = 0
+                }
+                lines[lines.count - 1].append(character)
+                used += width
+            }
+        }
+        if lines.count > lineLimit {
+            lines = lines.prefix(lineLimit - 1) + [Self.truncated(lines[lineLimit - 1] + " …", to: room)]
+        }
+        return lines.map { "  " + $0 }
+    }
+
+    /// What ``timestamp(_:)`` returns as `5m ago` or `in 3d`; anything else as it is.
+    static func age(_ timestamp: String, now: Int64) -> String {
+        guard let time = UTCTime.seconds(timestamp.replacing(" ", with: "T")) else { return timestamp }
+        let seconds = abs(now - time)
+        let units: [(name: String, seconds: Int64)] = [("d", 86_400), ("h", 3_600), ("m", 60)]
+        let text = units.first { seconds >= 2 * $0.seconds }.map { "\(seconds / $0.seconds)\($0.name)" }
+        return time > now ? "in \(text ?? "\(seconds)s")" : "\(text ?? "\(seconds)s") ago"
     }
 
     /// A whole number with a comma between thousands.

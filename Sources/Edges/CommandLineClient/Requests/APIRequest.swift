@@ -36,7 +36,12 @@ struct APIRequest: Equatable, Sendable {
     var credentials: Credentials? = nil
     /// Whether `--tenant` does not apply.
     var isForAllTenants = false
+    /// Whether the node may answer from what it has, without asking the leader.
+    var isStale = false
 
     /// What the user wanted, as the object of a sentence: "process instance 42".
     let subject: String
+
+    /// Whether it changes nothing, and so may be sent again whatever became of it.
+    var isRead: Bool { self.method == .get || self.method == .post && self.path.hasSuffix("/search") }
 }

@@ -21,6 +21,8 @@ struct ClientFailure: Error, Equatable, Sendable {
     let message: String
     /// The HTTP status behind the failure, where the server answered.
     var status: Int? = nil
+    /// The instance that was started all the same.
+    var processInstanceKey: String? = nil
 
     static func usage(_ message: String) -> ClientFailure { ClientFailure(code: .usage, message: message) }
     static func refused(_ message: String) -> ClientFailure { ClientFailure(code: .refused, message: message) }

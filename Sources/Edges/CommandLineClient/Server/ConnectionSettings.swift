@@ -13,7 +13,7 @@ struct ConnectionSettings: Equatable, Sendable {
     var tenant: String?
 }
 
-/// How the client says who it is. Taken from the environment only, since arguments are visible to every local user.
+/// How the client says who it is. Never taken from arguments, which are visible to every local user.
 enum Credentials: Equatable, Sendable {
     case none
     case bearer(String)

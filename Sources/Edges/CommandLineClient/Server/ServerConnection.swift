@@ -78,9 +78,11 @@ struct ServerConnection: Sendable {
     }
 
     /// Sends the request once and returns whatever the server answered; throws only where there is no answer.
-    /// A node that cannot be reached is passed over. After any other failure, the next request goes to the next node.
+    /// The next node is asked if nothing was sent, or if the request only reads. After any other failure, the next
+    /// request goes to the next node.
     func exchange(_ request: APIRequest) async throws -> ServerResponse {
         var untried = self.servers.inTurn
+        var failures: [ClientFailure] = []
         while true {
             let address = untried.removeFirst()
             do {
@@ -89,9 +91,12 @@ struct ServerConnection: Sendable {
                 return response
             } catch let problem as TransportProblem {
                 self.servers.leave(address)
-                guard case .notConnected = problem, !untried.isEmpty else {
-                    throw problem.failure(for: request, at: address)
-                }
+                guard problem.isUnsent || request.isRead else { throw problem.failure(for: request, at: address) }
+                failures.append(problem.failure(for: request, at: address))
+                guard untried.isEmpty else { continue }
+                guard failures.count > 1 else { throw failures[0] }
+                let lines = ["none of the \(failures.count) nodes answers:"] + failures.map(\.message)
+                throw ClientFailure(code: .unavailable, message: lines.joined(separator: "\n  "))
             }
         }
     }
@@ -124,7 +129,8 @@ struct ServerConnection: Sendable {
     private func encoded(_ request: APIRequest, for address: ServerAddress) -> HTTPClientRequest {
         var request = request
         if let tenant, !request.isForAllTenants { request = request.within(tenant: tenant) }
-        var result = HTTPClientRequest(url: address.base + request.root + request.path)
+        let query = request.isStale ? "?consistency=stale" : ""
+        var result = HTTPClientRequest(url: address.base + request.root + request.path + query)
         result.method = HTTPMethod(rawValue: request.method.rawValue)
         result.headers.add(name: "accept", value: "application/json, application/problem+json")
         if let value = (request.credentials ?? self.credentials).headerValue {
@@ -178,10 +184,36 @@ enum TransportProblem: Error, Equatable {
             // A server that dies sends no closing alert. It may have executed the request.
             self = .connectionLost("the server closed the connection")
         } else if error is NIOSSLError || error is BoringSSLError || error is NIOSSLExtraError {
-            self = .notSecured(String(describing: error))
+            self = .notSecured(Self.tlsReason(String(describing: error)))
         } else {
             self = .connectionLost(String(describing: error))
         }
+    }
+
+    var isUnsent: Bool {
+        switch self {
+        case .notConnected, .notSecured: true
+        case .timedOut, .connectionLost: false
+        }
+    }
+
+    /// What the TLS library's description of an error means, and what to do.
+    static func tlsReason(_ description: String) -> String {
+        let client = "it does not accept this client; set THALWEG_CERT_FILE and THALWEG_KEY_FILE"
+        let known = [
+            ("WRONG_VERSION_NUMBER", "it does not speak TLS; try http:// instead of https://"),
+            (
+                "CERTIFICATE_VERIFY_FAILED",
+                "its certificate has expired or is not trusted; name its authority with --ca-file"
+            ),
+            ("ailedToValidateHostname", "its certificate is for another name; use a name or address that it lists"),
+            ("ALERT_CERTIFICATE", client), ("ALERT_UNKNOWN_CA", client), ("ALERT_BAD_CERTIFICATE", client),
+            ("ailedToLoadCertificate", "the file given as --ca-file cannot be read as PEM"),
+        ]
+        if let match = known.first(where: { description.contains($0.0) }) { return match.1 }
+        let name = description.split(separator: "OPENSSL_internal:").dropFirst().first?.prefix { $0 != " " }
+        return "the handshake failed (\(name ?? description.prefix(80))); check the address, --ca-file, and whether it "
+            + "wants THALWEG_CERT_FILE and THALWEG_KEY_FILE"
     }
 
     private static let refusedNumber = SystemText.connectionRefused
@@ -203,9 +235,7 @@ enum TransportProblem: Error, Equatable {
         case .notSecured(let reason):
             return ClientFailure(
                 code: .unavailable,
-                message: "cannot make a secure connection to \(address.base): \(reason); "
-                    + "is the address right, and is its certificate authority trusted (--ca-file)? "
-                    + "if it asks for a client certificate, set THALWEG_CERT_FILE and THALWEG_KEY_FILE"
+                message: "cannot make a secure connection to \(address.base): \(reason)"
             )
         case .timedOut:
             return ClientFailure(
@@ -216,9 +246,10 @@ enum TransportProblem: Error, Equatable {
             )
         case .connectionLost(let reason):
             return ClientFailure(
-                code: request.method == .get ? .unavailable : .unknown,
+                code: request.isRead ? .unavailable : .unknown,
                 message: "lost the connection to \(address.base) before the answer for \(request.subject) came: "
-                    + "\(reason); check before you repeat it"
+                    + (request.isRead ? reason : "\(reason); check before you repeat it")
+                    + (address.isSecure ? "" : "; if it serves TLS, use https://")
             )
         }
     }

@@ -38,13 +38,15 @@ struct Problem: Equatable, Sendable {
     let status: Int
     let title: String
     let detail: String
+    let processInstanceKey: String?
 
     init(_ response: ServerResponse) {
         self.status = response.status
         let document = (try? JSONParser.parse(response.body)) ?? .null
         self.title = TerminalText.sanitized(document.text("title"))
+        self.processInstanceKey = document.member("processInstanceKey")?.stringValue.map(TerminalText.sanitized)
         // A refused model or migration has a line for each fault.
-        let lines = TerminalText.sanitizedLines(document.text("detail")).split(separator: "\n")
+        let lines = TerminalText.sanitizedLines(Self.withoutPreamble(document.text("detail"))).split(separator: "\n")
         let (lineLimit, lengthLimit) = (1_100, 2_000)
         var shown = lines.prefix(lineLimit).map { line -> String in
             line.count > lengthLimit ? "\(line.prefix(lengthLimit))…" : String(line)
@@ -61,7 +63,12 @@ struct Problem: Equatable, Sendable {
         case 504, 408: code = .unknown
         default: code = .refused
         }
-        return ClientFailure(code: code, message: self.sentence(for: request.subject), status: self.status)
+        return ClientFailure(
+            code: code,
+            message: self.sentence(for: request.subject),
+            status: self.status,
+            processInstanceKey: self.processInstanceKey
+        )
     }
 
     private func sentence(for subject: String) -> String {
@@ -71,7 +78,7 @@ struct Problem: Equatable, Sendable {
         case 400: return "the server refused \(subject) as invalid\(because)"
         case 401:
             return "the server wants to know who you are\(because); "
-                + "set THALWEG_TOKEN, or THALWEG_USER and THALWEG_PASSWORD"
+                + "set THALWEG_TOKEN, or THALWEG_USER and THALWEG_PASSWORD, or use a context"
         case 403: return "you are not allowed to do this to \(subject)\(because)"
         case 404: return "\(subject) was not found\(because)"
         case 409: return "\(subject) is not in a state that allows this\(because)"
@@ -86,6 +93,12 @@ struct Problem: Equatable, Sendable {
                 + "it may still happen, so check before you repeat it"
         default: return "the server answered \(self.status) for \(subject)\(because)"
         }
+    }
+
+    /// Leaves out `Command 'X' rejected with code 'Y': `, which the sentence around it says already.
+    private static func withoutPreamble(_ detail: String) -> String {
+        guard detail.hasPrefix("Command '"), let end = detail.prefix(120).firstRange(of: "': ") else { return detail }
+        return String(detail[end.upperBound...])
     }
 
     private static func withoutFullStop(_ text: String) -> String {

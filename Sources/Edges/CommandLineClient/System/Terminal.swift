@@ -1,3 +1,5 @@
+import Synchronization
+
 #if canImport(Glibc)
     import Glibc
 #elseif canImport(Musl)
@@ -9,7 +11,7 @@
 /// What is known about where output goes.
 struct Terminal: Equatable, Sendable {
     /// Columns to fit tables into; nil: do not shorten anything (a file, a pipe).
-    let width: Int?
+    var width: Int?
     let style: TextStyle
     /// Whether progress may be shown on standard error.
     let showsProgress: Bool
@@ -49,17 +51,29 @@ struct Terminal: Equatable, Sendable {
 enum Console {
     /// Writes `text` and a line feed to standard output; throws when its reader is gone or the disk is full.
     static func line(_ text: String) throws(ClientFailure) {
-        try Self.output(text + "\n")
+        try Self.lines([text])
     }
 
     /// Writes all lines with one call.
     static func lines(_ lines: [String]) throws(ClientFailure) {
         guard !lines.isEmpty else { return }
+        if let captured = CapturedOutput.current { return captured.page.withLock { $0.lines += lines } }
         try Self.output(lines.joined(separator: "\n") + "\n")
+    }
+
+    /// Draws over the last page, which does not flicker and leaves the terminal nothing to restore. Lines that would
+    /// scroll the first ones away are left out.
+    static func redraw(_ lines: [String], footer: [String] = []) throws(ClientFailure) {
+        var size = winsize()
+        let height = ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0 && size.ws_row > 0 ? Int(size.ws_row) : .max
+        let room = max(2, height - footer.count - 2)
+        let shown = lines.count > room ? lines.prefix(room - 1) + ["… \(lines.count - room + 1) more lines"] : lines
+        try Self.output("\u{1B}[H" + (shown + footer).map { "\u{1B}[K\($0)\n" }.joined() + "\u{1B}[J")
     }
 
     /// Writes a note for the user to standard error; a closed standard error is nobody's problem.
     static func note(_ text: String) {
+        if let captured = CapturedOutput.current { return captured.page.withLock { $0.notes.append(text) } }
         _ = Self.write(text + "\n", to: STDERR_FILENO)
     }
 

@@ -76,6 +76,9 @@ struct WorkerState: Equatable, Sendable {
         case waiting
     }
 
+    /// How many polls in a row may fail for a worker that is to end by itself: enough for an election.
+    static let onceAttemptLimit = 6
+
     let settings: Settings
     private(set) var tally = Tally()
     private(set) var running = 0
@@ -144,9 +147,15 @@ struct WorkerState: Equatable, Sendable {
         self.asking = .idle
         guard !self.isStopping else { return [] }
         self.failures += 1
+        if self.settings.endsWhenIdle, self.failures == Self.onceAttemptLimit {
+            self.failure = ClientFailure(code: .unavailable, message: reason)
+            self.isStopping = true
+            return []
+        }
         self.asking = .waiting
         let wait = Action.wait(RetryDelay.worker.wait(after: self.failures, jitter: jitter))
-        return self.failures == 1 ? [.say("\(reason); trying again until it is back"), wait] : [wait]
+        let until = self.settings.endsWhenIdle ? "" : " until it is back"
+        return self.failures == 1 ? [.say("\(reason); trying again\(until)"), wait] : [wait]
     }
 
     private mutating func interrupt() -> [Action] {

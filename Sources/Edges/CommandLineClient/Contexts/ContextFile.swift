@@ -1,0 +1,85 @@
+import Glibc
+import JSON
+import ProcessKit
+
+/// The saved contexts of a user (decision 121).
+///
+/// ```json
+/// {"current": "prod", "contexts": {"prod": {"url": "https://a:8080,https://b:8080", "user": "ada"}}}
+/// ```
+struct ContextFile: Equatable, Sendable {
+    var current: String?
+    var contexts: [String: ClientContext] = [:]
+
+    /// Nil for a user without a home.
+    static var standardPath: String? {
+        let folder = SystemText.environment("XDG_CONFIG_HOME") ?? SystemText.environment("HOME").map { "\($0)/.config" }
+        return SystemText.environment("THALWEG_CONFIG") ?? folder.map { "\($0)/thalweg/contexts.json" }
+    }
+
+    /// What a command goes by: its options, then a context that was named, the environment, and the current context.
+    /// That one only counts for its own nodes, so that its secrets never go to another server.
+    func choose(
+        named name: String?,
+        options: ClientContext,
+        environment: ClientContext
+    ) throws(ClientFailure) -> ClientContext {
+        if let name { return options.over(try self.context(name).over(environment)) }
+        let given = options.over(environment)
+        guard let current else { return given }
+        let saved = try self.context(current)
+        let own = try saved.addresses()
+        let wanted = given.url == nil ? own : try given.addresses()
+        return wanted.allSatisfy(own.contains) ? given.over(saved) : given
+    }
+
+    func context(_ name: String) throws(ClientFailure) -> ClientContext {
+        if let context = self.contexts[name] { return context }
+        let hint = Spelling.hint(for: name, among: self.contexts.keys.sorted())
+        throw .usage("there is no context '\(name)'. \(hint ?? "Save it with: thalweg context set \(name) --url URL")")
+    }
+
+    /// Empty where there is no file, or none that this user may look at.
+    static func load(_ path: String? = standardPath) throws(ClientFailure) -> ContextFile {
+        var facts = stat()
+        guard let path, stat(path, &facts) == 0 else { return ContextFile() }
+        guard facts.st_mode & 0o077 == 0 else {
+            throw .usage("Expected that only you can read and write \(path); run: chmod 600 \(path)")
+        }
+        let document = try JSONText.object(try FileContents.read(path, limit: 1 << 20), from: path)
+        var file = ContextFile(current: document.member("current")?.stringValue)
+        let contexts = document.member("contexts")?.objectValue ?? JSONObject()
+        for name in contexts.keys {
+            guard let context = ClientContext(document: contexts[name] ?? .null) else {
+                throw .usage(
+                    "Expected only texts for url, caFile, certFile, keyFile, tenant, user, password and token in "
+                        + "context '\(name)' of \(path)"
+                )
+            }
+            file.contexts[name] = context
+        }
+        return file
+    }
+
+    /// Replaces the file in one step, by one that nobody else could ever read.
+    func save(_ path: String? = standardPath) throws {
+        guard let path else { throw ClientFailure.usage("Expected HOME or THALWEG_CONFIG to say where contexts go") }
+        var (document, contexts) = (JSONFields(texts: ["current": self.current]), JSONFields())
+        for name in self.contexts.keys.sorted() { contexts[name] = self.contexts[name]?.document }
+        document["contexts"] = contexts.value
+        if let slash = path.lastIndex(of: "/") { try Files.makeFolder(String(path[...slash])) }
+        let temporary = "\(path).\(getpid())"
+        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw Self.failure(path) }
+        defer {
+            close(descriptor)
+            unlink(temporary)
+        }
+        try Files.append(document.value.serializedPretty() + [10], to: descriptor, path: path)
+        guard fsync(descriptor) == 0, rename(temporary, path) == 0 else { throw Self.failure(path) }
+    }
+
+    private static func failure(_ path: String) -> ClientFailure {
+        .usage("cannot write \(path): \(SystemText.description(of: errno))")
+    }
+}

@@ -1,0 +1,44 @@
+import ArgumentParser
+
+/// Guesses what a mistyped word was meant to be.
+enum Spelling {
+    /// A question for the user; nil if no word is near.
+    static func hint(for word: String, among words: [String]) -> String? {
+        let typed = Array(word.lowercased().utf8.prefix(64))
+        let ranked = words.map { candidate -> (word: String, edits: Int) in
+            let edits = Array(candidate.utf8).difference(from: typed).count
+            return (candidate, typed.count > 2 && candidate.utf8.starts(with: typed) ? min(edits, 2) : edits)
+        }
+        guard let least = ranked.map(\.edits).min(), least <= max(2, typed.count / 2) else { return nil }
+        return "Did you mean " + ranked.filter { $0.edits == least }.map { "'\($0.word)'" }.joined(separator: " or ")
+            + "?"
+    }
+
+    /// What to say about the first of these arguments that should name a command and does not; nil if there is none.
+    static func unknownCommand(in arguments: [String], of root: any ParsableCommand.Type) -> String? {
+        var (command, path) = (root, [root._commandName])
+        for word in arguments.prefix(while: { !$0.hasPrefix("-") && $0 != "help" }) {
+            let children = command.configuration.subcommands
+            if let child = children.first(where: { $0._commandName == word }) {
+                command = child
+                path.append(word)
+                continue
+            }
+            let shown = children.filter { $0.configuration.shouldDisplay }
+            // "promote" is a command of "cluster".
+            let nested = shown.flatMap { parent in
+                parent.configuration.subcommands.filter { $0._commandName == word }.map { _ in
+                    "\(parent._commandName) \(word)"
+                }
+            }
+            let hint =
+                nested.count == 1
+                ? "Did you mean '\(nested[0])'?" : self.hint(for: word, among: shown.map { $0._commandName })
+            // The word may be an argument of the command that is taken when none is named.
+            guard !children.isEmpty, hint != nil || command.configuration.defaultSubcommand == nil else { return nil }
+            let name = path.joined(separator: " ")
+            return "'\(name)' has no command '\(TerminalText.sanitized(word))'. \(hint ?? "See '\(name) --help'.")"
+        }
+        return nil
+    }
+}
