@@ -35,7 +35,8 @@ extension Replica {
     func proposeChange() -> Bool {
         while openChange == nil, !waitingChanges.isEmpty {
             let (id, change) = waitingChanges.removeFirst()
-            if isDone(change) {
+            let naming = firstAddress(in: change)
+            if naming == nil, isDone(change) {
                 answer(id, .done)
                 continue
             }
@@ -44,7 +45,7 @@ extension Replica {
                 continue
             }
             do {
-                let entry = try raft.proposeConfigurationChange(change.configurationChange)
+                let entry = try raft.proposeConfigurationChange(naming ?? change.configurationChange)
                 openChange = (id, entry, false)
                 return true
             } catch {
@@ -52,6 +53,15 @@ extension Replica {
             }
         }
         return false
+    }
+
+    /// A single server has no address for other nodes. Once it is open to them it adds itself with one, and keeps its
+    /// vote.
+    private func firstAddress(in change: MemberChange) -> ConfigurationChange? {
+        guard case .addLearner(raft.id, let address) = change, isAlone, membership.address(of: raft.id) == nil else {
+            return nil
+        }
+        return ConfigurationChange([.init(.addVoter, raft.id)], context: Array(address.utf8))
     }
 
     private func isDone(_ change: MemberChange) -> Bool {

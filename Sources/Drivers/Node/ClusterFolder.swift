@@ -15,7 +15,7 @@ extension ClusterSettings {
     /// The layout this version writes. It reads this one only.
     package static let version: Int64 = 1
     package static let fileName = "cluster"
-    private static let bytesLimit = 64 << 10
+    static let bytesLimit = 64 << 10
 
     /// What a folder says about its cluster; nil if it is that of a single node, or not there yet.
     ///
@@ -97,7 +97,7 @@ extension ClusterSettings {
         }
         throw DataFolderError(
             "Expected a new or empty data folder, but '\(folder)' holds the data of a single node; give another folder "
-                + "with --data"
+                + "with --data, or keep its data and use 'thalweg cluster open'"
         )
     }
 

@@ -73,7 +73,7 @@ struct ClusterParts: Sendable {
         try checkCertificate()
         for (group, view) in base.groups.views { _ = link.membersChanged(group, view.membership) }
         var transport = settings.transportConfiguration(of: base.folder)
-        transport.featureLevel = Catalogue.installed.featureLevel.rawValue
+        transport.featureLevel = base.configuration.catalogue.featureLevel.rawValue
         transport.neededFeatureLevel = { base.groups.clusterLevel.rawValue }
         try link.start(transport, traffic: traffic)
     }

@@ -20,6 +20,8 @@ package struct ClusterSettings: Hashable, Sendable {
         case founder
         /// It was added to a running cluster and begins empty: `members` are those it knew then, without this node.
         case joiner
+        /// It was a single server, and has kept its data: `members` is this node alone.
+        case single
     }
 
     /// More members than this are taken for a mistake.

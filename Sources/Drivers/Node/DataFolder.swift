@@ -17,6 +17,7 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 /// cluster          only in a cluster: see `ClusterSettings`
 /// peers            only in a cluster: see `PeerDirectories`
 /// sites, promote   only in a cluster: see `SiteDirectory` and `SelfPromotion`
+/// opening          while a single server becomes a cluster: see `ClusterOpening`
 /// groups           only with several groups of instances: see `GroupCount`
 /// released-<group> for a replica that has moved away: see `ReleaseMark`
 /// lock             held by the running process
@@ -246,8 +247,7 @@ extension DataFolder {
 
     /// Makes the folder that of a new server of its own.
     private static func makeIdentity(_ path: String) throws -> IdentityFile {
-        var generator = SystemRandomNumberGenerator()
-        return try writeIdentity(path, cluster: String(generator.next() as UInt64, radix: 16), node: 1, marks: [])
+        try writeIdentity(path, cluster: String(UInt64.random(in: 1 << 60 ... .max), radix: 16), node: 1, marks: [])
     }
 
     /// Gives a folder its identity, once and for all.

@@ -121,6 +121,7 @@ struct GroupStarter {
                     state: state,
                     machine: GroupMachine(
                         group: opened.group,
+                        catalogue: configuration.catalogue,
                         environment: GroupStarter.environment(configuration)
                     ),
                     marker: marker,

@@ -27,6 +27,8 @@ package struct NodeConfiguration: Sendable {
     package var scanInterval: Double
     /// For tests: see `EngineEnvironment`.
     package var trappingElementIDs: Set<String>
+    /// For drills: whether the node supports one feature level more than this release does.
+    package var actsAsNextRelease = false
     /// Called when the node cannot go on; it must end the process.
     package var onFailure: @Sendable (String) -> Void
 

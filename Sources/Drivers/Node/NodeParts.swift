@@ -209,7 +209,7 @@ struct NodeParts: Sendable {
 
     /// Who the groups begin with; nobody for a node that joins a cluster, which is told by a snapshot.
     private static func founders(_ settings: ClusterSettings?, _ folder: DataFolder) -> Membership? {
-        guard let settings else {
+        guard let settings, settings.origin != .single else {
             return Membership(configuration: ClusterConfiguration(voters: [NodeID(folder.identity.nodeID)]))
         }
         guard settings.origin == .founder else { return nil }

@@ -61,12 +61,17 @@ package final class ThalwegNode: Sendable {
                 own: base.comparisonAnswers
             )
         )
-        tasks = Self.startTasks(base, administration)
+        tasks = Self.startTasks(base, parts.cluster?.settings, administration)
     }
 
-    private static func startTasks(_ base: NodeBase, _ administration: NodeAdministration) -> [Task<Void, Never>] {
-        guard let link = base.link else { return [] }
+    private static func startTasks(
+        _ base: NodeBase,
+        _ settings: ClusterSettings?,
+        _ administration: NodeAdministration
+    ) -> [Task<Void, Never>] {
+        guard let link = base.link, let settings else { return [] }
         return [
+            Task { await ClusterOpening.announce(settings, administration) },
             Task { await link.sites.run(link: link, folder: base.folder.path) },
             Task { await SelfPromotion.run(folder: base.folder, administration: administration, logger: base.logger) },
         ]
@@ -123,6 +128,9 @@ package final class ThalwegNode: Sendable {
     package func keep(secret: String, as name: String) throws {
         try DataFolder.writeDurably(Array("\(secret)\n".utf8), to: name, in: parts.base.folder.path, mode: 0o600)
     }
+
+    /// Whether it is a single server, and no member of a cluster.
+    package var isSingle: Bool { parts.cluster == nil }
 
     /// The port that clients reach it on, once it is known.
     package func setPort(_ number: Int) { port.set(number) }

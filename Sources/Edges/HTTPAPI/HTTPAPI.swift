@@ -24,7 +24,7 @@ package enum HTTPAPI {
         gate: Gatekeeper? = nil,
         logger: Logger,
         onServerRunning: @escaping @Sendable (Int) async -> Void = { _ in }
-    ) -> some Service {
+    ) -> any Service {
         let routes = Self.routes
         let backend = Backend(
             commands: commands,
@@ -38,18 +38,30 @@ package enum HTTPAPI {
             metrics: HTTPMetrics(routes: routes)
         )
         let limits = configuration.limits
+        let connections = HTTPConnections(
+            responder: APIResponder(table: RouteTable(routes), backend: backend, logger: logger),
+            limits: limits
+        )
+        let available = MaximumAvailableConnections(limits.connectionCount, logger: logger)
+        let onRunning = { @Sendable (channel: any Channel) in
+            await onServerRunning(channel.localAddress?.port ?? configuration.port)
+        }
+        if let socket = configuration.inheritedSocket {
+            return InheritedServer(
+                socket: socket,
+                connections: connections,
+                available: available,
+                onRunning: onRunning,
+                logger: logger
+            )
+        }
         return Server(
-            childChannelSetup: HTTPConnections(
-                responder: APIResponder(table: RouteTable(routes), backend: backend, logger: logger),
-                limits: limits
-            ),
+            childChannelSetup: connections,
             configuration: ServerConfiguration(
                 address: .hostname(configuration.host, port: configuration.port),
-                availableConnectionsDelegate: MaximumAvailableConnections(limits.connectionCount, logger: logger)
+                availableConnectionsDelegate: available
             ),
-            onServerRunning: { channel in
-                await onServerRunning(channel.localAddress?.port ?? configuration.port)
-            },
+            onServerRunning: onRunning,
             eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
             logger: logger
         )

@@ -35,6 +35,8 @@ package struct HTTPAPIConfiguration: Sendable {
     package var host: String
     /// 0 takes any free port; see `onServerRunning` of `makeServer`.
     package var port: Int
+    /// A socket that listens already, to be served instead of a new one.
+    package var inheritedSocket: Int32?
     package var limits: Limits
     /// Nil serves plain text.
     package var tls: ServerTLS?

@@ -12,7 +12,7 @@ extension Catalogue {
 
 extension GroupMachine {
     /// The state machine of a group of this server.
-    package convenience init(group: GroupID, environment: EngineEnvironment) {
-        self.init(group: group, catalogue: .installed, runtimes: [Engine(environment: environment), ClusterState()])
+    package convenience init(group: GroupID, catalogue: Catalogue = .installed, environment: EngineEnvironment) {
+        self.init(group: group, catalogue: catalogue, runtimes: [Engine(environment: environment), ClusterState()])
     }
 }

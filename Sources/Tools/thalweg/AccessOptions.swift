@@ -6,14 +6,18 @@ import HTTPAPI
 /// Who may reach the server, and how.
 struct AccessOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("Serve HTTPS with this certificate chain (PEM). Read again on SIGHUP.", valueName: "file")
+        help: ArgumentHelp("Serve HTTPS with this certificate chain (PEM). Read again on SIGHUP.", valueName: "file"),
+        completion: .file()
     )
     var tlsCert: String?
 
-    @Option(help: ArgumentHelp("The key of that certificate (PEM).", valueName: "file"))
+    @Option(help: ArgumentHelp("The key of that certificate (PEM).", valueName: "file"), completion: .file())
     var tlsKey: String?
 
-    @Option(help: ArgumentHelp("Admit only clients with a certificate from these authorities.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp("Admit only clients with a certificate from these authorities.", valueName: "file"),
+        completion: .file()
+    )
     var tlsClientCa: String?
 
     @Option(

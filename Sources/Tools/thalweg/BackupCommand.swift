@@ -58,7 +58,10 @@ struct BackupVerifyCommand: AsyncParsableCommand {
     @Argument(help: "One backup, or a folder of backups to take the newest from.")
     var folder: String
 
-    @Option(help: ArgumentHelp("A folder with room for the restored data.", valueName: "folder"))
+    @Option(
+        help: ArgumentHelp("A folder with room for the restored data.", valueName: "folder"),
+        completion: .directory
+    )
     var scratch = ProcessInfo.processInfo.environment["TMPDIR"] ?? "/var/tmp"
 
     @OptionGroup var report: ReportOptions
@@ -72,7 +75,10 @@ struct BackupVerifyCommand: AsyncParsableCommand {
 
 /// The options of `serve` for backups.
 struct BackupOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("An existing folder on another disk. Turns backups on.", valueName: "folder"))
+    @Option(
+        help: ArgumentHelp("An existing folder on another disk. Turns backups on.", valueName: "folder"),
+        completion: .directory
+    )
     var backupDir: String?
 
     @Option(help: ArgumentHelp("Time between backups, or 'never'. Default: 1d.", valueName: "duration"))

@@ -11,12 +11,13 @@ struct ClusterCommand: ParsableCommand {
         commandName: "cluster",
         abstract: "Make a cluster of several machines, look at it, and change its members.",
         discussion: """
-            A cluster begins with "certs" (who may take part) and "cluster init" on every founder, then "serve". More \
-            nodes come with "cluster join". "cluster local" runs a whole cluster on this machine.
+            A cluster begins with "certs" (who may take part) and "cluster init" on every founder, then "serve"; or \
+            with "cluster open" on a single server. More nodes come with "cluster join". "cluster local" runs a whole \
+            cluster on this machine.
             """,
         subcommands: ClientCommands.clusterSubcommands + [
-            ClusterInitCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self, ClusterLocalCommand.self,
-            ClusterResetStateCommand.self,
+            ClusterInitCommand.self, ClusterOpenCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self,
+            ClusterLocalCommand.self, ClusterResetStateCommand.self,
         ]
     )
 }
@@ -34,10 +35,13 @@ func usage<Result>(_ body: () throws -> Result) throws -> Result {
 
 /// What `init` and `join` have in common: the folder, the certificates, the address to listen on.
 struct FormatOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The node's data folder, new or empty.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The node's data folder.", valueName: "folder"), completion: .directory)
     var data = "./thalweg-data"
 
-    @Option(help: ArgumentHelp("The node's certificate folder (see: thalweg certs).", valueName: "folder"))
+    @Option(
+        help: ArgumentHelp("The node's certificate folder (see: thalweg certs).", valueName: "folder"),
+        completion: .directory
+    )
     var certs: String
 
     @Option(

@@ -31,13 +31,16 @@ struct ClusterLocalCommand: AsyncParsableCommand {
     @Option(help: "How many groups keep the process instances. Default: 1, or as many as the folder has.")
     var groups: Int?
 
-    @Option(help: ArgumentHelp("The folder to keep everything in.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The folder to keep everything in.", valueName: "folder"), completion: .directory)
     var data = "./thalweg-local"
 
     @Option(help: "The HTTP port of the first node; 0 takes free ones. Default: 8080, or what the folder has.")
     var port: Int?
 
-    @Option(help: ArgumentHelp("A JSON file with nodes, ports and options of serve.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp("A JSON file with nodes, ports and options of serve.", valueName: "file"),
+        completion: .file()
+    )
     var definition: String?
 
     @Flag(help: "Throw the cluster in the folder away and begin anew.")

@@ -21,7 +21,7 @@ struct ClusterResetStateCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("The node's data folder.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The node's data folder.", valueName: "folder"), completion: .directory)
     var data = "./thalweg-data"
 
     @Option(

@@ -1,3 +1,5 @@
+import ArgumentParser
+import Foundation
 import Glibc
 import Logging
 
@@ -6,12 +8,28 @@ import Logging
 /// The stock handler formats its metadata whenever some is set, which the HTTP server does for each request; this one
 /// formats only what is really logged.
 struct LineLogHandler: LogHandler {
+    /// How a line is written.
+    enum Format: String, CaseIterable, ExpressibleByArgument {
+        case text
+        /// One object with `time`, `level`, `logger`, `message`, and the metadata as texts under `fields`.
+        case json
+    }
+
+    private struct Entry: Encodable {
+        var time, level, logger, message: String
+        var fields: [String: String]
+    }
+
     let label: String
+    let format: Format
     var logLevel: Logger.Level = .info
     var metadata: Logger.Metadata = [:]
     var metadataProvider: Logger.MetadataProvider?
 
-    init(label: String) { self.label = label }
+    init(label: String, format: Format = .text) {
+        self.label = label
+        self.format = format
+    }
 
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
@@ -22,12 +40,29 @@ struct LineLogHandler: LogHandler {
         let all = (metadataProvider?.get() ?? [:])
             .merging(metadata) { $1 }
             .merging(event.metadata ?? [:]) { $1 }
-        var line = "\(LineLogHandler.timestamp()) \(event.level) \(label): \(event.message)"
-        for (key, value) in all.sorted(by: { $0.key < $1.key }) { line += " \(key)=\(value)" }
+        let entry = Entry(
+            time: LineLogHandler.timestamp(),
+            level: event.level.rawValue,
+            logger: label,
+            message: event.message.description,
+            fields: all.mapValues(\.description)
+        )
         // One line is one message: whatever is logged cannot pretend to be another.
-        var bytes = Array(line.utf8.map { $0 < 32 ? 32 : $0 })
+        var bytes = Array(line(of: entry).utf8.map { $0 < 32 ? 32 : $0 })
         bytes.append(UInt8(ascii: "\n"))
         _ = write(STDERR_FILENO, bytes, bytes.count)
+    }
+
+    private func line(of entry: Entry) -> String {
+        switch format {
+        case .text:
+            let fields = entry.fields.sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }
+            return "\(entry.time) \(entry.level) \(entry.logger): \(entry.message)" + fields.joined()
+        case .json:
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+            return String(decoding: (try? encoder.encode(entry)) ?? Data(), as: UTF8.self)
+        }
     }
 
     private static func timestamp() -> String {

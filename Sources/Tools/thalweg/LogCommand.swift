@@ -32,7 +32,7 @@ struct LogShowCommand: ParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("The server's data folder.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The server's data folder.", valueName: "folder"), completion: .directory)
     var data = "./thalweg-data"
 
     @Option(help: ArgumentHelp("Only this group.", valueName: "number"))

@@ -27,7 +27,10 @@ struct LoginOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The audience that those tokens must name.", valueName: "name"))
     var oidcAudience: String?
 
-    @Option(help: ArgumentHelp("The issuer's key set (JWKS). Default: the issuer is asked.", valueName: "url-or-file"))
+    @Option(
+        help: ArgumentHelp("The issuer's key set (JWKS). Default: the issuer is asked.", valueName: "url-or-file"),
+        completion: .file()
+    )
     var oidcKeys: String?
 
     @Option(help: ArgumentHelp("The claim that names the user.", valueName: "claim"))

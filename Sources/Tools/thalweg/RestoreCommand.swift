@@ -9,14 +9,18 @@ import Node
 
 /// What `restore` and `recover` make: a single server, or the first node of a new cluster.
 struct FounderOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The data folder to make, new or empty.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The data folder to make, new or empty.", valueName: "folder"), completion: .directory)
     var data: String
 
-    @Option(help: ArgumentHelp("For a cluster: this node's certificates, of a new authority.", valueName: "folder"))
+    @Option(
+        help: ArgumentHelp("For a cluster: this node's certificates, of a new authority.", valueName: "folder"),
+        completion: .directory
+    )
     var certs: String?
 
     @Option(
-        help: ArgumentHelp("Make that authority here, and a certificate for node 1 in --certs.", valueName: "folder")
+        help: ArgumentHelp("Make that authority here, and a certificate for node 1 in --certs.", valueName: "folder"),
+        completion: .directory
     )
     var newCa: String?
 
@@ -77,7 +81,10 @@ struct RestoreCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("One backup, or a folder of backups to choose from.", valueName: "folder"))
+    @Option(
+        help: ArgumentHelp("One backup, or a folder of backups to choose from.", valueName: "folder"),
+        completion: .directory
+    )
     var from: String
 
     @Option(
@@ -121,7 +128,7 @@ struct RecoverCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(help: ArgumentHelp("The data folder of the stopped survivor.", valueName: "folder"))
+    @Option(help: ArgumentHelp("The data folder of the stopped survivor.", valueName: "folder"), completion: .directory)
     var from: String
 
     @OptionGroup var founder: FounderOptions

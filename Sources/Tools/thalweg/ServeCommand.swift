@@ -6,7 +6,6 @@ import HTTPAPI
 import Logging
 import Node
 import ServiceLifecycle
-import UnixSignals
 
 /// Runs a node until it is told to stop.
 struct ServeCommand: AsyncParsableCommand {
@@ -25,7 +24,11 @@ struct ServeCommand: AsyncParsableCommand {
             """
     )
 
-    @Option(name: .long, help: ArgumentHelp("The folder to keep all data in.", valueName: "folder"))
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The folder to keep all data in.", valueName: "folder"),
+        completion: .directory
+    )
     var data = "./thalweg-data"
 
     @Option(name: .long, help: "The address to listen on. Any but loopback needs TLS and --auth, or --insecure.")
@@ -46,11 +49,15 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: "What to log: trace, debug, info, notice, warning, error or critical.")
     var logLevel = "notice"
 
+    @Option(help: "How to write the log.")
+    var logFormat = LineLogHandler.Format.text
+
     @Option(
         help: ArgumentHelp(
             "A JSON file that says where alarms are sent: see docs/alarms.md. Read again on SIGHUP.",
             valueName: "file"
-        )
+        ),
+        completion: .file()
     )
     var alarms: String?
 
@@ -62,7 +69,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Flag(
         name: .long,
-        help: "Start only with a data folder of a cluster: an empty one, on a lost disk, would be a server of its own."
+        help: "Refuse a data folder that is not a cluster's, such as an empty one after a lost disk."
     )
     var requireCluster = false
 
@@ -129,6 +136,10 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: .hidden)
     var trapElement: [String] = []
 
+    /// For drills of an upgrade. Once the feature level has risen, this release refuses the data.
+    @Flag(name: .long, help: .hidden)
+    var actAsNextRelease = false
+
     /// For measurements: batches that may be on their way to the other nodes at the same time.
     @Option(name: .long, help: .hidden)
     var openBatches: Int?
@@ -161,8 +172,10 @@ struct ServeCommand: AsyncParsableCommand {
             throw ValidationError("Expected a log level like 'info' or 'warning', but got '\(logLevel)'.")
         }
         Self.raiseFileLimit()
-        var logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
+        var logger = Logger(label: "thalweg") { [logFormat] in LineLogHandler(label: $0, format: logFormat) }
         logger.logLevel = level
+        let stop = StopRequest(logger: logger)
+        try ClusterOpening.complete(folder: data)
         if requireCluster, try ClusterSettings.load(folder: data) == nil {
             throw ServeFailure(
                 "Expected '\(data)' to be the data folder of a cluster's node, but it is not: if the disk was "
@@ -170,10 +183,14 @@ struct ServeCommand: AsyncParsableCommand {
                     + "node from the cluster and let it join anew under another id (thalweg cluster join)"
             )
         }
-        let stop = StopRequest(logger: logger)
+        // Otherwise a new data folder would be left behind.
+        if !FileManager.default.fileExists(atPath: data), let obstacle = PortProbe.obstacle(host: host, port: port) {
+            throw listenFailure(obstacle)
+        }
         if stopAtEndOfInput { ServeCommand.watchInput() }
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
+        configuration.actsAsNextRelease = actAsNextRelease
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         try await serve(configuration, until: stop, logger: logger)
     }
@@ -229,7 +246,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func serve(_ configuration: NodeConfiguration, until stop: StopRequest, logger: Logger) async throws {
         let (data, host) = (data, host)
-        let api = try access.configuration(host: host, port: port)
+        let api = try apiConfiguration()
         let node: ThalwegNode
         do {
             node = try await ThalwegNode.start(configuration: configuration, logger: logger)
@@ -256,6 +273,7 @@ struct ServeCommand: AsyncParsableCommand {
                 stop.serverListens()
             }
         )
+        let opening = node.isSingle ? OpeningWatch(node: node, data: data, stop: stop, logger: logger) : nil
         let group = ServiceGroup(
             configuration: .init(
                 // Services end in reverse order: leadership is handed over while clients are still served.
@@ -263,7 +281,7 @@ struct ServeCommand: AsyncParsableCommand {
                     .init(service: LastAuditEntries(gate: gate)), .init(service: server),
                     .init(service: Reload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
-                ],
+                ] + (opening.map { [.init(service: $0)] } ?? []),
                 logger: logger
             )
         )
@@ -276,14 +294,21 @@ struct ServeCommand: AsyncParsableCommand {
             await node.stop()
         } catch {
             await node.stop()
-            let isTaken = "\(error)".contains("Address already in use")
-            throw ServeFailure(
-                isTaken
-                    ? "thalweg cannot listen on \(host) port \(port): another process listens there already; "
-                        + "stop that one, or choose another port with --port"
-                    : "thalweg cannot listen on \(host) port \(port): \(error)"
-            )
+            throw listenFailure("\(error)")
         }
+        try opening?.restart?.perform()
+    }
+
+    private func apiConfiguration() throws -> HTTPAPIConfiguration {
+        var api = try access.configuration(host: host, port: port)
+        api.inheritedSocket = RestartInPlace.takeSocket()
+        return api
+    }
+
+    private func listenFailure(_ reason: String) -> ServeFailure {
+        let taken = "another process listens there already; stop that one, or choose another port with --port"
+        let isTaken = reason.contains("Address already in use")
+        return ServeFailure("thalweg cannot listen on \(host) port \(port): \(isTaken ? taken : reason)")
     }
 
     /// Connections, partitions of the history and segments of logs take a file handle or more each; many systems allow
@@ -327,52 +352,6 @@ struct ServeCommand: AsyncParsableCommand {
             }
         }
         return nil
-    }
-}
-
-/// Hands leadership to other nodes when the server is told to stop.
-private struct LeadershipHandover: Service {
-    var node: ThalwegNode
-
-    func run() async throws {
-        try? await gracefulShutdown()
-        await node.handOver()
-    }
-}
-
-/// Writes what is left for the audit log when the last request has been answered.
-private struct LastAuditEntries: Service {
-    var gate: Gatekeeper?
-
-    func run() async throws {
-        try? await gracefulShutdown()
-        await gate?.finish()
-    }
-}
-
-/// Reads the certificates and the settings for alarms again on SIGHUP.
-private struct Reload: Service {
-    var node: ThalwegNode
-    var tls: ServerTLS?
-    var logger: Logger
-
-    func run() async throws {
-        for await _ in await UnixSignalsSequence(trapping: .sighup).cancelOnGracefulShutdown() {
-            reloadTLS()
-            node.reloadCertificates()
-            node.reloadAlarmSettings()
-        }
-    }
-
-    private func reloadTLS() {
-        guard let tls else { return }
-        do {
-            try tls.reload()
-            logger.notice("reloaded the certificate for clients")
-        } catch {
-            let text = "cannot reload the certificate for clients; the old one stays in use"
-            logger.error("\(text)", metadata: ["error": "\(error)"])
-        }
     }
 }
 

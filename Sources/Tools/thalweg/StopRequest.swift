@@ -31,6 +31,12 @@ final class StopRequest: Sendable {
         }
     }
 
+    /// Whether a signal has come.
+    var isRequested: Bool { state.withLock { $0.isRequested } }
+
+    /// Ends `due` without a signal.
+    func endServing() { continuation.finish() }
+
     func serverListens() {
         let isRequested = state.withLock { state in
             state.isListening = true

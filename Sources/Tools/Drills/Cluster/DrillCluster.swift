@@ -10,6 +10,8 @@ final class DrillCluster: Sendable {
     struct Settings: Sendable {
         /// Path of the executable `thalweg`.
         var executable: String
+        /// What nodes run until they are upgraded; nil for the same.
+        var olderExecutable: String?
         /// Holds everything of the drill that is not worth keeping.
         var folder: String
         var serveOptions: [String] = []
@@ -40,6 +42,8 @@ final class DrillCluster: Sendable {
         var isInCluster = true
         /// Whether it is meant to stay without a vote.
         var isStandby = false
+        /// Whether it runs as the next release.
+        var isUpgraded = false
         /// Whether the drill wants it to run; who ends although it should run is started again by the supervisor.
         var isWanted = false
         /// Ends that the drill did not bring about.
@@ -77,6 +81,8 @@ final class DrillCluster: Sendable {
     func process(_ node: Int) -> ChildProcess? { self.member(node).process }
     func change(_ node: Int, _ body: (inout Member) -> Void) { self.members.withLock { body(&$0[node]) } }
 
+    private var firstExecutable: String { self.settings.olderExecutable ?? self.settings.executable }
+
     /// The log of a node: standard error of all its processes.
     func logPath(_ node: Int) -> String { "\(self.settings.folder)/node-\(node + 1)/log" }
 
@@ -97,7 +103,8 @@ final class DrillCluster: Sendable {
         for node in self.present {
             let member = self.member(node)
             let command = ["cluster", "init", "--data", member.data, "--certs", member.certificates, "--members", list]
-            try self.run(command + ["--groups", String(self.settings.groups)] + self.listenOptions(node))
+            let options = ["--groups", String(self.settings.groups)] + self.listenOptions(node)
+            _ = try CommandResult.require([self.firstExecutable] + command + options)
         }
     }
 
@@ -166,7 +173,10 @@ final class DrillCluster: Sendable {
         }
         let output = "\(self.settings.folder)/node-\(node + 1)/output-\(number)"
         var command = self.network.commandPrefix(node)
-        command += [self.settings.executable, "serve", "--data", self.member(node).data]
+        command +=
+            self.member(node).isUpgraded
+            ? [self.settings.executable, "serve", "--act-as-next-release"] : [self.firstExecutable, "serve"]
+        command += ["--data", self.member(node).data]
         command += ["--host", address.host, "--port", String(address.port)]
         if !["127.0.0.1", "localhost"].contains(address.host) { command.append("--insecure") }
         if let site = self.settings.sites.dropFirst(node).first {

@@ -21,10 +21,13 @@ struct DrillRunCommand: AsyncParsableCommand {
             """
     )
 
-    @Argument(help: "The scenario's file.")
+    @Argument(help: "The scenario's file.", completion: .file())
     var scenario: String
 
-    @Option(help: ArgumentHelp("Where the report goes. Default: ./drill-report/NAME.", valueName: "folder"))
+    @Option(
+        help: ArgumentHelp("Where the report goes. Default: ./drill-report/NAME.", valueName: "folder"),
+        completion: .directory
+    )
     var report: String?
 
     @Flag(help: "Run the short form of the scenario.")
@@ -32,6 +35,12 @@ struct DrillRunCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Rehearse with the cluster at these addresses.", valueName: "URL[,URL...]"))
     var cluster: String?
+
+    @Option(
+        help: ArgumentHelp("For an upgrade: the older thalweg that the nodes begin with.", valueName: "file"),
+        completion: .file()
+    )
+    var upgradeFrom: String?
 
     @Flag(help: "Leave the nodes' folders, and say where they are.")
     var keep = false
@@ -71,6 +80,10 @@ struct DrillRunCommand: AsyncParsableCommand {
                 ownExecutable: own,
                 reportFolder: self.report ?? "drill-report/\(scenario.name)"
             )
+            if self.upgradeFrom != nil, !scenario.faults.contains(where: { $0.kind == .upgrade }) {
+                throw DrillFailure("Expected a scenario with an upgrade for --upgrade-from: chaos/rolling-upgrade.yaml")
+            }
+            options.olderExecutable = try self.upgradeFrom.map { try Files.absolute($0) }
             options.isShort = self.short
             options.plantsStaleRead = self.plantsStaleRead
             options.keepsFolder = self.keep

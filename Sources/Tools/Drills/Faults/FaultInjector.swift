@@ -124,6 +124,8 @@ struct FaultInjector: Sendable {
         case .recover: try self.recover(plan, targets, &record)
         case .restore: try self.restoreBackup(plan, &record)
         case .rewind: try self.rewind(plan, &record)
+        case .grow: try self.grow(&record)
+        case .upgrade: try self.upgrade(&record)
         case .busy: self.occupyProcessors(plan, &record)
         }
     }
@@ -131,7 +133,7 @@ struct FaultInjector: Sendable {
     /// Who is meant now.
     private func targets(_ plan: FaultPlan) throws -> [Int] {
         let all = self.cluster.present
-        switch plan.kind.needsBackup || plan.kind == .busy ? .all : plan.target {
+        switch plan.kind.needsBackup || [.busy, .grow, .upgrade].contains(plan.kind) ? .all : plan.target {
         case .all: return all
         case .node(let number): return [number - 1]
         case .site(let name): return all.filter { self.cluster.settings.sites[$0].name == name }

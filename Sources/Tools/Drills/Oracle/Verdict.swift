@@ -58,7 +58,7 @@ struct Verdict: Hashable, Sendable {
         let more = texts.count > 3 ? " and \(texts.count - 3) more" : ""
         return Verdict(
             expectation: expectation,
-            found: texts.isEmpty ? "so it is" : texts.prefix(3).joined(separator: "; ") + more,
+            found: texts.isEmpty ? "yes" : texts.prefix(3).joined(separator: "; ") + more,
             holds: texts.isEmpty
         )
     }

@@ -6,6 +6,8 @@ package struct DrillOptions: Sendable {
     package var executable: String
     /// This program, for workers and probes.
     package var ownExecutable: String
+    /// The server's executable until a node is upgraded; nil for the same.
+    package var olderExecutable: String?
     package var isShort = false
     /// Where the report goes.
     package var reportFolder: String

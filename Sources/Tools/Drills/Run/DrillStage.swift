@@ -79,7 +79,8 @@ final class DrillStage: Sendable {
     ) throws -> DrillCluster.Settings {
         let kinds = Set(scenario.faults.map { $0.kind })
         var settings = DrillCluster.Settings(executable: options.executable, folder: folder)
-        settings.isCluster = scenario.nodes > 1
+        settings.isCluster = scenario.nodes > 1 && !kinds.contains(.grow)
+        settings.olderExecutable = options.olderExecutable
         settings.serveOptions = scenario.serveOptions
         settings.groups = scenario.groups
         settings.sites = scenario.sitesOfNodes

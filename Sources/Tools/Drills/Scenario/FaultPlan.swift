@@ -89,6 +89,10 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case rewind
     /// Other programs keep all processors busy.
     case busy
+    /// The first node is a single server until `cluster open`; then all others join.
+    case grow
+    /// One node after the other gets a release with a higher feature level.
+    case upgrade
 
     /// Whether it ends with a new cluster, which may lack what was acknowledged last.
     var foundsCluster: Bool { self == .recover || self.needsBackup }
@@ -101,7 +105,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .fillDisk, .slowDisk, .clockJump,
             .expireCertificate, .garbage, .trap, .runaway, .rotHistory, .rotState, .flipBits, .amnesia,
             .powerCutAfterKill, .join, .drain, .retire, .lose, .addGroups, .replace, .recover, .restore, .rewind,
-            .busy:
+            .busy, .grow, .upgrade:
             false
         }
     }
@@ -110,7 +114,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     package var needsCluster: Bool {
         switch self {
         case .transfer, .wipe, .rollingRestart, .expireCertificate, .garbage, .rotHistory, .rotState: true
-        case .powerCutAfterKill, .flipBits, .join, .drain, .retire, .lose, .addGroups: true
+        case .powerCutAfterKill, .flipBits, .join, .drain, .retire, .lose, .addGroups, .grow, .upgrade: true
         case .cut, .cutOneWay, .slowLinks, .lossyLinks, .replace, .recover, .restore, .rewind: true
         case .busy: false
         case .kill, .pause, .stop, .restartAll, .fillDisk, .slowDisk, .clockJump, .trap, .runaway, .amnesia: false
@@ -129,7 +133,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .runaway: ["limit"]
         case .flipBits: ["bits"]
         case .addGroups: ["total"]
-        case .join, .drain, .retire, .lose, .replace, .recover, .restore, .rewind, .busy: []
+        case .join, .drain, .retire, .lose, .replace, .recover, .restore, .rewind, .busy, .grow, .upgrade: []
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .cut, .cutOneWay, .fillDisk,
             .expireCertificate, .garbage, .trap, .rotHistory, .rotState, .amnesia, .powerCutAfterKill:
             []

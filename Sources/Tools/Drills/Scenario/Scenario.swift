@@ -25,7 +25,10 @@ package struct Scenario: Hashable, Sendable {
 
     /// The nodes that are not there until a fault lets them join, counted from 0.
     var latecomers: [Int] {
-        (0..<self.nodes).filter { node in self.faults.contains { $0.kind == .join && $0.target == .node(node + 1) } }
+        if self.faults.contains(where: { $0.kind == .grow }) { return Array(1..<self.nodes) }
+        return (0..<self.nodes).filter { node in
+            self.faults.contains { $0.kind == .join && $0.target == .node(node + 1) }
+        }
     }
 
     /// The scenario in its short form.

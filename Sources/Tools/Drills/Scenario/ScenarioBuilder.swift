@@ -198,6 +198,9 @@ enum ScenarioBuilder {
                     throw node.error("Expected several groups and a target like 'node 4' for \(fault.kind.rawValue)")
                 }
             }
+            if [.grow, .upgrade].contains(fault.kind), fault.times > 1 {
+                throw node.error("Expected the fault \(fault.kind.rawValue) only once")
+            }
             if case .site(let name) = fault.target, !scenario.sites.contains(where: { $0.name == name }) {
                 throw node.error("Expected a site that is listed under 'sites', but got '\(name.prefix(60))'")
             }

@@ -1,0 +1,130 @@
+import ClusterCertificates
+import Gateway
+import Glibc
+import Outcomes
+
+/// Turns a single server into a cluster of one node, which others can join (decision 120).
+///
+/// The operator's wish is the file `opening` in the data folder. Whoever next has the folder to themselves marks the
+/// identity and renames that file to `cluster`; after a crash between the two, the next start does the rest.
+package enum ClusterOpening {
+    private static let wishName = "opening"
+    /// Why the last wish was not granted.
+    private static let refusalName = "opening-refused"
+
+    /// Asks for it, and returns once the folder is that of a cluster's node. A running server does it by itself.
+    ///
+    /// - Throws: `DataFolderError` that says what is in the way; the server is then as it was.
+    package static func request(_ settings: ClusterSettings, folder: String) async throws {
+        var wish = settings
+        wish.origin = .single
+        wish.groups = DataFolder.readText("\(folder)/\(GroupCount.fileName)").flatMap { Int($0) } ?? 1
+        try checkOwner(of: folder)
+        if access("\(folder)/\(wishName)", F_OK) != 0, let present = try ClusterSettings.load(folder: folder) {
+            guard present != wish else { return }
+            throw DataFolderError(
+                "Expected a single server, but '\(folder)' is node \(present.nodeID) of a cluster already; add nodes "
+                    + "with 'thalweg cluster join'"
+            )
+        }
+        try check(wish, folder)
+        unlink("\(folder)/\(refusalName)")
+        try DataFolder.writeDurably(wish.encoded(), to: wishName, in: folder)
+        let deadline = ContinuousClock.now + .seconds(120)
+        // A server that is starting anew lets go of its folder for a moment, so it is only looked at once.
+        if !DataFolder.isLocked(folder) { try complete(folder: folder) }
+        while access("\(folder)/\(wishName)", F_OK) == 0 {
+            guard ContinuousClock.now < deadline else {
+                throw DataFolderError(
+                    "Expected the server to open within two minutes, but it has not; look at its log. It opens at its "
+                        + "next start, unless you delete '\(folder)/\(wishName)'"
+                )
+            }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+        guard let reason = DataFolder.readText("\(folder)/\(refusalName)") else { return }
+        unlink("\(folder)/\(refusalName)")
+        throw DataFolderError("the server stays as it is: \(reason)")
+    }
+
+    /// Whether there is a wish that this process can grant. One that it cannot is refused: its user, or its sandbox,
+    /// may not be the operator's.
+    package static func isDue(folder: String) -> Bool { wish(in: folder) != nil }
+
+    /// Grants the wish, if there is one. To be called while no node runs in the folder.
+    package static func complete(folder: String) throws {
+        guard access("\(folder)/\(wishName)", F_OK) == 0 else { return }
+        let lock = try DataFolder.lockFolder(folder)
+        defer { close(lock) }
+        guard let wish = wish(in: folder), var file = try DataFolder.readIdentity(folder) else { return }
+        file.identity.clusterID = wish.clusterID
+        file.marks.insert(.cluster)
+        try DataFolder.writeDurably(file.text + "\n", to: IdentityFile.name, in: folder)
+        let settings = "\(folder)/\(ClusterSettings.fileName)"
+        guard rename("\(folder)/\(wishName)", settings) == 0, DataFolder.syncFolder(folder) else {
+            throw DataFolderError("Expected to write '\(settings)', but got: \(DataFolder.lastError())")
+        }
+    }
+
+    /// Has the node's address replicated, by which those who join will find it.
+    static func announce(_ settings: ClusterSettings, _ administration: NodeAdministration) async {
+        guard settings.origin == .single else { return }
+        let change = ClusterChange.addLearner(node: settings.nodeID, address: settings.address.description)
+        repeat {
+            let members = await administration.members()
+            // A node that was removed later must not add itself again.
+            guard members.isEmpty || members.contains(where: { $0.node == settings.nodeID && $0.address.isEmpty })
+            else { return }
+            if !members.isEmpty, await administration.change(change, timeout: .seconds(10)) == .done { return }
+        } while (try? await Task.sleep(for: .milliseconds(50))) != nil
+    }
+
+    private static func wish(in folder: String) -> ClusterSettings? {
+        let path = "\(folder)/\(wishName)"
+        do {
+            guard let bytes = try DataFolder.readFile(path, limit: ClusterSettings.bytesLimit) else { return nil }
+            let wish = try ClusterSettings(bytes: bytes, path: path)
+            // Once the identity is marked there is no way back.
+            if try DataFolder.readIdentity(folder)?.marks.contains(.cluster) != true { try check(wish, folder) }
+            return wish
+        } catch {
+            guard (try? DataFolder.readIdentity(folder))?.marks.contains(.cluster) != true else { return nil }
+            try? DataFolder.writeDurably("\(error)\n", to: refusalName, in: folder)
+            unlink(path)
+            return nil
+        }
+    }
+
+    /// Whatever would keep the node from starting with these settings.
+    private static func check(_ wish: ClusterSettings, _ folder: String) throws {
+        guard let identity = try DataFolder.readIdentity(folder)?.identity else {
+            throw DataFolderError("Expected the data folder of a server, but '\(folder)' has none; correct --data")
+        }
+        // The id stays, so that the server's backups are the cluster's.
+        let own = String(repeating: "0", count: max(0, 16 - identity.clusterID.count)) + identity.clusterID
+        guard wish.clusterID == own, wish.nodeID == identity.nodeID else {
+            throw DataFolderError(
+                "Expected a certificate for node \(identity.nodeID) of cluster \(own), but got one for node "
+                    + "\(wish.nodeID) of cluster \(wish.clusterID); make it with 'thalweg certs create-ca --cluster-id "
+                    + "\(own)' and 'thalweg certs create-node --node \(identity.nodeID)'"
+            )
+        }
+        let certificate = try CertificateFolder.read(wish.certificates)
+        try wish.check(certificateCluster: "\(certificate.clusterID)", certificateNode: certificate.nodeID)
+        if let obstacle = PortProbe.obstacle(host: wish.listen.host, port: Int(wish.listen.port)) {
+            throw DataFolderError(
+                "Expected to listen on \(wish.listen), but got: \(obstacle); correct --address, or add --listen"
+            )
+        }
+    }
+
+    /// Files that another user makes in the folder, the server could not read.
+    private static func checkOwner(of folder: String) throws {
+        var facts = stat()
+        guard stat("\(folder)/\(IdentityFile.name)", &facts) == 0, facts.st_uid != geteuid() else { return }
+        let name = getpwuid(facts.st_uid).map { String(cString: $0.pointee.pw_name) } ?? "\(facts.st_uid)"
+        throw DataFolderError(
+            "Expected to run as \(name), who owns '\(folder)'; put 'runuser --user \(name) --' before the command"
+        )
+    }
+}

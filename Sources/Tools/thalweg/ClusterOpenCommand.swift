@@ -1,0 +1,88 @@
+import ArgumentParser
+import ClusterCertificates
+import Gateway
+import Logging
+import Node
+import ServiceLifecycle
+import Synchronization
+
+/// `cluster open`: turns a single server into the first node of a cluster.
+struct ClusterOpenCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "open",
+        abstract: "Turn a single server into the first node of a cluster, with all its data.",
+        discussion: """
+            Run it on the server's machine, as the user that runs the server. The server may be running: its port \
+            stays open, and requests wait for a moment. Then add two more machines with "thalweg cluster join --voter".
+
+            Example:
+              thalweg certs create-ca --out ca --cluster-id "$(thalweg cluster id)"
+              thalweg certs create-node --ca ca --node 1 --host 10.0.0.1 --out node1
+              thalweg cluster open --certs node1 --address 10.0.0.1:9301
+            """
+    )
+
+    @OptionGroup var format: FormatOptions
+
+    @Option(help: ArgumentHelp("Where the other nodes will reach this one.", valueName: "host:port"))
+    var address: String
+
+    func run() async throws {
+        let identity = try format.identity()
+        let own = ClusterMember(node: identity.nodeID, address: try FormatOptions.address(address, "--address"))
+        let listen = try format.listenAddress()
+        do {
+            let settings = try ClusterSettings(
+                founder: identity.nodeID,
+                clusterID: identity.clusterID.description,
+                certificates: try ClusterSettings.absolute(format.certs),
+                members: [own],
+                listen: listen
+            )
+            try await ClusterOpening.request(settings, folder: format.data)
+        } catch {
+            try usage { throw error }
+        }
+        print(
+            "\(format.data) is node \(own.node) of cluster \(identity.clusterID) now; add two more nodes with: "
+                + "thalweg cluster join --voter"
+        )
+    }
+}
+
+/// Ends a single server gracefully when `cluster open` asks for it, so that it can start anew as a cluster's node.
+final class OpeningWatch: Service {
+    private let node: ThalwegNode
+    private let data: String
+    private let stop: StopRequest
+    private let logger: Logger
+    private let state = Mutex<RestartInPlace?>(nil)
+
+    init(node: ThalwegNode, data: String, stop: StopRequest, logger: Logger) {
+        self.node = node
+        self.data = data
+        self.stop = stop
+        self.logger = logger
+    }
+
+    /// Nil unless the server has ended for that, and nobody has told it to stop meanwhile.
+    var restart: RestartInPlace? { stop.isRequested ? nil : state.withLock { $0 } }
+
+    func run() async throws {
+        try? await cancelWhenGracefulShutdown {
+            while true {
+                try await Task.sleep(for: .milliseconds(250))
+                await self.look()
+            }
+        }
+    }
+
+    private func look() async {
+        guard state.withLock({ $0 == nil }), ClusterOpening.isDue(folder: data),
+            let restart = RestartInPlace(port: await node.status.clusterStatus().port)
+        else { return }
+        logger.notice("becomes the first node of a cluster; requests wait for a moment")
+        state.withLock { $0 = restart }
+        stop.endServing()
+    }
+}

@@ -1,0 +1,60 @@
+import Foundation
+import Glibc
+
+/// Lets the server start anew in the same process, without closing its port: clients wait instead of being refused, and
+/// a service manager notices nothing.
+struct RestartInPlace: Sendable {
+    private static let variable = "THALWEG_INHERITED_SOCKET"
+
+    /// A second handle of the listening socket, which keeps it open when the server closes its own.
+    private let socket: Int32
+
+    /// Holds on to the socket that listens on this port; nil if there is none.
+    init?(port: Int) {
+        let listener = Self.descriptors.first { Self.listeningPort(of: $0) == port }
+        guard let copy = listener.map({ dup($0) }), copy >= 0 else { return nil }
+        socket = copy
+    }
+
+    /// The socket that this process held on to before it started anew; nil at an ordinary start.
+    static func takeSocket() -> Int32? {
+        guard let text = getenv(variable), let socket = Int32(String(cString: text)) else { return nil }
+        unsetenv(variable)
+        _ = fcntl(socket, F_SETFD, FD_CLOEXEC)
+        return socket
+    }
+
+    /// Returns only by throwing.
+    func perform() throws {
+        for descriptor in Self.descriptors where descriptor > STDERR_FILENO && descriptor != socket {
+            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+        }
+        setenv(Self.variable, String(socket), 1)
+        // The new program would keep the signals blocked that this thread does not take.
+        var none = sigset_t()
+        sigemptyset(&none)
+        pthread_sigmask(SIG_SETMASK, &none, nil)
+        // By its path, which names the process. If a package has replaced that file, the link still leads to this one.
+        let link = "/proc/self/exe"
+        for path in [try? FileManager.default.destinationOfSymbolicLink(atPath: link), link].compactMap({ $0 }) {
+            execv(path, CommandLine.unsafeArgv)
+        }
+        throw ServeFailure("thalweg cannot start anew by itself: \(String(cString: strerror(errno))); start it again")
+    }
+
+    private static func listeningPort(of descriptor: Int32) -> Int? {
+        var (isListening, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+        guard getsockopt(descriptor, SOL_SOCKET, SO_ACCEPTCONN, &isListening, &size) == 0, isListening != 0 else {
+            return nil
+        }
+        // Addresses of IPv4 and IPv6 both begin with the port; the rest is cut off.
+        var (address, length) = (sockaddr(), socklen_t(MemoryLayout<sockaddr>.size))
+        guard getsockname(descriptor, &address, &length) == 0 else { return nil }
+        return Int(UInt8(truncatingIfNeeded: address.sa_data.0)) << 8
+            | Int(UInt8(truncatingIfNeeded: address.sa_data.1))
+    }
+
+    private static var descriptors: [Int32] {
+        ((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []).compactMap { Int32($0) }
+    }
+}

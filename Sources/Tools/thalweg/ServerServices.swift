@@ -1,0 +1,51 @@
+import HTTPAPI
+import Logging
+import Node
+import ServiceLifecycle
+import UnixSignals
+
+/// Hands leadership to other nodes when the server is told to stop.
+struct LeadershipHandover: Service {
+    var node: ThalwegNode
+
+    func run() async throws {
+        try? await gracefulShutdown()
+        await node.handOver()
+    }
+}
+
+/// Writes what is left for the audit log when the last request has been answered.
+struct LastAuditEntries: Service {
+    var gate: Gatekeeper?
+
+    func run() async throws {
+        try? await gracefulShutdown()
+        await gate?.finish()
+    }
+}
+
+/// Reads the certificates and the settings for alarms again on SIGHUP.
+struct Reload: Service {
+    var node: ThalwegNode
+    var tls: ServerTLS?
+    var logger: Logger
+
+    func run() async throws {
+        for await _ in await UnixSignalsSequence(trapping: .sighup).cancelOnGracefulShutdown() {
+            reloadTLS()
+            node.reloadCertificates()
+            node.reloadAlarmSettings()
+        }
+    }
+
+    private func reloadTLS() {
+        guard let tls else { return }
+        do {
+            try tls.reload()
+            logger.notice("reloaded the certificate for clients")
+        } catch {
+            let text = "cannot reload the certificate for clients; the old one stays in use"
+            logger.error("\(text)", metadata: ["error": "\(error)"])
+        }
+    }
+}
