@@ -20,10 +20,11 @@ struct ClusterGroupsCommand: ParsableCommand {
             discussion: example("groups list --server http://10.0.0.1:8080")
         )
 
+        @OptionGroup var watch: WatchOption
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await common.perform { try $0.showGroups(await $0.placement()) }
+            try await common.perform(watch) { try $0.showGroups(await $0.placement()) }
         }
     }
 
@@ -33,7 +34,7 @@ struct ClusterGroupsCommand: ParsableCommand {
             discussion: """
                 New groups get all definitions, then their share of new instances; running instances stay where they \
                 are. All nodes must run. This cannot be undone, and a cluster with more than one group does not \
-                support batch operations or the deletion of definitions yet.
+                support unique business ids or a standby site yet.
 
                 \(example("groups add --total 6"))
                 """
@@ -147,10 +148,11 @@ struct ClusterPlanCommand: AsyncParsableCommand {
         transform: DurationArgument.argument
     )
     var wait: DurationArgument?
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await common.perform { try $0.showPlan(await $0.placement(within: wait) { $0.isSettled }) }
+        try await common.perform(watch) { try $0.showPlan(await $0.placement(within: wait) { $0.isSettled }) }
     }
 }
 

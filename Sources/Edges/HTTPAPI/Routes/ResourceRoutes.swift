@@ -78,8 +78,7 @@ enum ResourceRoutes {
         let body = try call.object(allowed: ["operationReference", "deleteHistory"], isRequired: false)
         try body.checkOperationReference()
         let deletesHistory = try body.bool("deleteHistory") ?? false
-        let isSpread = await call.backend.status.clusterStatus().groups.count > 2
-        if isSpread, deletesHistory { throw Problem.unsupported("'deleteHistory' with several groups of instances") }
+        let isSpread = await call.hasSeveralGroups
         var definition: ViewRow?
         if isSpread || deletesHistory { definition = try await deletable(key, withHistory: deletesHistory, call) }
         if isSpread, definition != nil { try await checkNothingRuns(of: key, call) }
