@@ -246,6 +246,14 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "Fleet",
+            dependencies: [
+                "JSON", nioCore, nioHTTP1, nioSSL, .product(name: "AsyncHTTPClient", package: "async-http-client"),
+            ],
+            path: "Sources/Edges/Fleet",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Gateway",
             dependencies: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Outcomes", "ProcessEngine"],
             path: "Sources/Cores/Gateway",
@@ -254,9 +262,9 @@ let package = Package(
         .target(
             name: "HTTPAPI",
             dependencies: [
-                "Alarms", "Authentication", "Comparison", "Console", "Gateway", "Health", "Identifiers", "Identity",
-                "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle, logging, nioCore,
-                nioHTTP1, nioPosix, nioSSL,
+                "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
+                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle,
+                logging, nioCore, nioHTTP1, nioPosix, nioSSL,
             ],
             path: "Sources/Edges/HTTPAPI",
             swiftSettings: settings
@@ -317,8 +325,8 @@ let package = Package(
         .executableTarget(
             name: "thalweg",
             dependencies: [
-                "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Gateway", "HTTPAPI", "Node",
-                argumentParser, logging, lifecycle, nioCore, nioPosix, unixSignals,
+                "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Fleet", "Gateway", "HTTPAPI",
+                "Node", argumentParser, logging, lifecycle, nioCore, nioPosix, unixSignals,
             ],
             path: "Sources/Tools/thalweg",
             swiftSettings: settings,

@@ -9,6 +9,8 @@ import ProcessEngine
 /// What a node of a cluster has beside what a node that is alone has, too.
 struct ClusterParts: Sendable {
     let settings: ClusterSettings
+    /// For this node's listeners and those of other nodes.
+    let changes: NodeChanges
     let link: ClusterLink
     let snapshots: SnapshotExchange
     let repairer: StateRepairer
@@ -44,6 +46,7 @@ struct ClusterParts: Sendable {
             logger: logger
         )
         health = HealthWatch(link: link, right: right, groups: base.groups, clock: base.clock, logger: logger)
+        changes = NodeChanges(base)
         traffic = PeerTraffic(
             link: link,
             groups: base.groups,
@@ -56,6 +59,7 @@ struct ClusterParts: Sendable {
                 monitor: monitor,
                 comparison: base.comparisonAnswers,
                 queries: PlacedQueries(base: base),
+                changes: changes,
                 reports: base.reports,
                 clock: base.clock,
                 logger: logger

@@ -11,6 +11,7 @@ import Synchronization
 package final class ThalwegNode: Sendable {
     package let commands: NodeCommands
     package let queries: NodeQueries
+    package let changes: NodeChanges
     package let status: NodeStatus
     package let health: NodeHealth
     package let identities: NodeIdentities
@@ -35,6 +36,7 @@ package final class ThalwegNode: Sendable {
         identities = NodeIdentities(runner: base.groups.cluster, node: base.node, link: base.link)
         commands = NodeCommands(groups: base.groups)
         queries = NodeQueries(placed: PlacedQueries(base: base))
+        changes = parts.cluster?.changes ?? NodeChanges(base)
         status = NodeStatus(
             configuration: configuration,
             folder: base.folder,

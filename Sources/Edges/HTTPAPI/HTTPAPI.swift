@@ -22,6 +22,7 @@ package enum HTTPAPI {
         administration: any ClusterAdministration,
         identities: (any IdentityGateway)? = nil,
         gate: Gatekeeper? = nil,
+        console: ConsoleServices = ConsoleServices(),
         logger: Logger,
         onServerRunning: @escaping @Sendable (Int) async -> Void = { _ in }
     ) -> some Service {
@@ -34,6 +35,7 @@ package enum HTTPAPI {
             administration: administration,
             identities: identities,
             gate: gate,
+            console: console,
             configuration: configuration,
             metrics: HTTPMetrics(routes: routes)
         )
@@ -71,6 +73,6 @@ package enum HTTPAPI {
             + VariableRoutes.routes + UserTaskRoutes.routes + ClusterRoutes.routes + AdministrationRoutes.routes
             + PlacementRoutes.routes
             + ComparisonRoutes.routes + QuarantineRoutes.routes + OperationRoutes.routes + UnsupportedRoutes.routes
-            + ConsoleRoutes.routes
+            + ConsoleRoutes.routes + EventRoutes.routes + AboutRoutes.routes + FleetRoutes.routes
     }
 }

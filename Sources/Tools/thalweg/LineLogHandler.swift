@@ -1,4 +1,5 @@
 import Glibc
+import HTTPAPI
 import Logging
 
 /// Writes one line per message to standard error: time, level, text, then the metadata as `key=value`.
@@ -6,6 +7,9 @@ import Logging
 /// The stock handler formats its metadata whenever some is set, which the HTTP server does for each request; this one
 /// formats only what is really logged.
 struct LineLogHandler: LogHandler {
+    /// For administrators who have no shell on this machine.
+    static let recent = RecentLog()
+
     let label: String
     var logLevel: Logger.Level = .info
     var metadata: Logger.Metadata = [:]
@@ -26,6 +30,7 @@ struct LineLogHandler: LogHandler {
         for (key, value) in all.sorted(by: { $0.key < $1.key }) { line += " \(key)=\(value)" }
         // One line is one message: whatever is logged cannot pretend to be another.
         var bytes = Array(line.utf8.map { $0 < 32 ? 32 : $0 })
+        Self.recent.add(bytes)
         bytes.append(UInt8(ascii: "\n"))
         _ = write(STDERR_FILENO, bytes, bytes.count)
     }

@@ -141,6 +141,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Backups") var backups: BackupOptions
 
+    @OptionGroup(title: "Console") var console: ConsoleOptions
+
     mutating func run() async throws {
         let retention = try retentionDuration()
         let ahead = try clockAheadDuration()
@@ -246,6 +248,7 @@ struct ServeCommand: AsyncParsableCommand {
             administration: node.administration,
             identities: node.identities,
             gate: gate,
+            console: try await console.services(of: node, data: data),
             logger: logger,
             onServerRunning: { port in
                 node.setPort(port)

@@ -134,10 +134,12 @@ enum Project {
         ),
         // Files for browsers, which the binary brings.
         "Console": Rule(ours: ["CConsoleSite", "Checksum", "Compression"]),
+        // Other clusters, which a node reaches for its administrators.
+        "Fleet": Rule(ours: ["JSON"], others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "HTTPAPI": Rule(
             ours: [
-                "Alarms", "Authentication", "Comparison", "Console", "Gateway", "Health", "Identifiers", "Identity",
-                "InstalledModules", "JSON", "Outcomes", "ProcessEngine",
+                "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
+                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine",
             ],
             others: [
                 "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
@@ -169,7 +171,8 @@ enum Project {
         ),
         "thalweg": Rule(
             ours: [
-                "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Gateway", "HTTPAPI", "Node",
+                "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Fleet", "Gateway", "HTTPAPI",
+                "Node",
             ],
             others: [
                 "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "ServiceLifecycle", "UnixSignals",

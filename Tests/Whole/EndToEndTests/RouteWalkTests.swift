@@ -13,10 +13,11 @@ import Testing
         "POST /thalweg/v1/session", "GET /", "HEAD /", "GET /assets/{version}/{file}", "HEAD /assets/{version}/{file}",
         "GET /assets/{version}/{folder}/{file}", "HEAD /assets/{version}/{folder}/{file}",
     ]
-    /// What everybody who has logged in is told: about the server, and about themselves.
+    /// What everybody who has logged in is told: about the server, and about themselves. The event stream has no end;
+    /// `api_tests.py` sees that it keeps to rights and tenants.
     private static let forAll: Set = [
         "GET /v2/topology", "GET /v2/license", "GET /v2/system/configuration", "GET /v2/authentication/me",
-        "POST /thalweg/v1/echo", "POST /thalweg/v1/tokens/search",
+        "POST /thalweg/v1/echo", "POST /thalweg/v1/tokens/search", "GET /thalweg/v1/about", "GET /thalweg/v1/events",
     ]
     /// Bodies that get past the check of their syntax, by the end of the path.
     private static let bodies = [

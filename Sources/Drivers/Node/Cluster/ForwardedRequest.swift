@@ -40,6 +40,8 @@ enum ForwardedRequest: Hashable, Sendable {
     case query(group: GroupID, GroupQuery, isStale: Bool)
     /// Answered once the node checks requests against all changes of identities that are committed by now.
     case confirmIdentities
+    /// The sender has no replica of the group, and clients that listen; answered by `NodeChanges`.
+    case changesWanted(group: GroupID, after: LogIndex?)
 
     static let version: UInt8 = 2
 
@@ -85,12 +87,7 @@ enum ForwardedRequest: Hashable, Sendable {
         case .crashes(let records):
             writer.write(UInt8(5))
             writer.write(UInt64(0))
-            writer.write(UInt64(records.count))
-            for record in records {
-                writer.write(record.group)
-                record.mark.write(to: &writer)
-                writer.write(record.times)
-            }
+            ForwardedRequest.write(records, to: &writer)
         case .snapshotWanted(let group, let wish):
             writer.write(UInt8(6))
             writer.write(group)
@@ -114,11 +111,24 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(group)
             query.write(to: &writer)
             writer.write(isStale)
+        case .changesWanted(let group, let after):
+            writer.write(UInt8(80))
+            writer.write(group)
+            writer.write(after) { $0.write($1) }
         case .confirmIdentities:
             writer.write(UInt8(70))
             writer.write(GroupID.cluster)
         }
         return writer.bytes
+    }
+
+    private static func write(_ records: [CrashRecord], to writer: inout ByteWriter) {
+        writer.write(UInt64(records.count))
+        for record in records {
+            writer.write(record.group)
+            record.mark.write(to: &writer)
+            writer.write(record.times)
+        }
     }
 
     private static func write(_ forwarded: ForwardedErrand, _ group: GroupID, to writer: inout ByteWriter) {
@@ -209,6 +219,7 @@ enum ForwardedRequest: Hashable, Sendable {
             )
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
+        case 80: self = .changesWanted(group: group, after: try reader.optional { try $0.logIndex() })
         case 70: self = .confirmIdentities
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))

@@ -18,6 +18,7 @@ struct PeerRequests: Sendable {
     let monitor: HealthRunner
     let comparison: ComparisonAnswers
     let queries: PlacedQueries
+    let changes: NodeChanges
     let reports: ReportExchange?
     let clock: NodeClock
     let logger: Logger
@@ -74,6 +75,7 @@ struct PeerRequests: Sendable {
         case .query(let group, let query, let isStale):
             guard let runner = groups[group] else { return incoming.refuse() }
             Task { incoming.reply(await queries.answer(query, in: runner, isStale ? .stale : .linearizable)) }
+        case .changesWanted(let group, let after): Task { await changes.answer(incoming, group: group, after: after) }
         case .confirmIdentities: Task { incoming.reply([await groups.cluster.confirmIdentities() ? 1 : 0]) }
         case .compareState(let group, let session, let question):
             Task { incoming.reply(ForwardedComparison.encode(await comparison.answer(question, group, session))) }

@@ -147,19 +147,20 @@ extension Access {
 
 extension Call {
     /// The segments of the path, with `%XX` decoded.
-    var segments: [String] {
-        self.request.target.path.utf8.split(separator: UInt8(ascii: "/")).map { segment in
-            var (rest, bytes) = (segment, [UInt8]())
-            while let byte = rest.popFirst() {
-                let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-                guard byte == UInt8(ascii: "%"), digits.count == 2 else {
-                    bytes.append(byte)
-                    continue
-                }
-                bytes.append(UInt8(digits[0] << 4 | digits[1]))
-                rest = rest.dropFirst(2)
+    var segments: [String] { self.request.target.path.utf8.split(separator: UInt8(ascii: "/")).map(Self.unescaped) }
+
+    /// A part of a request's target, with `%XX` decoded.
+    static func unescaped(_ part: Substring.UTF8View) -> String {
+        var (rest, bytes) = (part, [UInt8]())
+        while let byte = rest.popFirst() {
+            let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+            guard byte == UInt8(ascii: "%"), digits.count == 2 else {
+                bytes.append(byte)
+                continue
             }
-            return String(decoding: bytes, as: UTF8.self)
+            bytes.append(UInt8(digits[0] << 4 | digits[1]))
+            rest = rest.dropFirst(2)
         }
+        return String(decoding: bytes, as: UTF8.self)
     }
 }

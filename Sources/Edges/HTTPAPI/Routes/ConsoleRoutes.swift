@@ -1,4 +1,5 @@
 import Console
+import Fleet
 import NIOCore
 import NIOHTTP1
 
@@ -9,8 +10,15 @@ enum ConsoleRoutes {
     }.map { $0.needing(.open) }
 
     /// Nothing from elsewhere is loaded or run, and no other site shows the console in a frame.
-    private static let policy =
+    private static let ownPolicy =
         "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; object-src 'none'"
+
+    /// A page may ask the other nodes whether they run, so that it can go on there.
+    private static func policy(_ call: Call) -> String {
+        let others = call.backend.console.addresses.map(\.description)
+        return others.isEmpty
+            ? Self.ownPolicy : "\(Self.ownPolicy); connect-src 'self' \(others.joined(separator: " "))"
+    }
 
     @Sendable
     private static func file(_ call: Call) async throws -> Response {
@@ -23,7 +31,7 @@ enum ConsoleRoutes {
             // Weak: it is the same whether the content is compressed or not.
             ("ETag", "W/\(tag)"),
             ("Vary", "Accept-Encoding"),
-            ("Content-Security-Policy", Self.policy),
+            ("Content-Security-Policy", Self.policy(call)),
             ("X-Content-Type-Options", "nosniff"),
             ("Referrer-Policy", "no-referrer"),
         ]

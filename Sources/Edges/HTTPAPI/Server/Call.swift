@@ -14,6 +14,7 @@ final class Backend: Sendable {
     let identities: (any IdentityGateway)?
     /// Nil for a server without login.
     let gate: Gatekeeper?
+    let console: ConsoleServices
     let secrets: SecretChecker
     let configuration: HTTPAPIConfiguration
     let metrics: HTTPMetrics
@@ -26,6 +27,7 @@ final class Backend: Sendable {
         administration: any ClusterAdministration,
         identities: (any IdentityGateway)?,
         gate: Gatekeeper?,
+        console: ConsoleServices = ConsoleServices(),
         configuration: HTTPAPIConfiguration,
         metrics: HTTPMetrics
     ) {
@@ -36,6 +38,7 @@ final class Backend: Sendable {
         self.administration = administration
         self.identities = identities
         self.gate = gate
+        self.console = console
         self.secrets = gate?.secrets ?? SecretChecker()
         self.configuration = configuration
         self.metrics = metrics

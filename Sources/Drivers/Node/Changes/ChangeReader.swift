@@ -1,0 +1,78 @@
+import Gateway
+import Identifiers
+import InstalledModules
+import NIOPosix
+import ProcessEngine
+import RaftCore
+import RaftLog
+import ReplicaCore
+import StateStore
+import Synchronization
+
+/// Reads what has changed from this node's log of a group, as the history does: behind the group's thread, which does
+/// not know of it.
+final class ChangeReader: Sendable {
+    private static let bytesPerRead = 1 << 20
+    /// Beyond this it is cheaper for listeners to read anew what they show.
+    private static let bytesPerVisit = 32 << 20
+
+    private let runner: GroupRunner
+    private let base: NodeBase
+    /// The tally, and the last entry that it has seen.
+    private let state = Mutex<(tally: ChangeTally, position: LogIndex?)>((ChangeTally(), nil))
+
+    init(_ runner: GroupRunner, _ base: NodeBase) {
+        self.runner = runner
+        self.base = base
+    }
+
+    /// The round is incomplete if the log does not have these entries any more, or they cannot be read.
+    func round(after: LogIndex, through: LogIndex) async -> ChangeRound {
+        let round = try? await base.queryThreads.runIfActive { try self.read(after: after, through: through) }
+        return round ?? ChangeRound(group: runner.group, after: after, through: through, isComplete: false)
+    }
+
+    private func read(after: LogIndex, through: LogIndex) throws -> ChangeRound {
+        let pool = runner.readers.withLock { $0?.pool }
+        let saved = runner.view.withLock { $0.durableAppliedIndex }
+        return try state.withLock { state in
+            let isContinued = state.position == after
+            state.position = nil
+            if !isContinued {
+                // Rows that were made since the last save cannot be looked up.
+                state.tally = ChangeTally()
+                let compacted = try base.log.status(of: runner.group).snapshot.index
+                try visit(after: max(saved, compacted), through: after) { payload in
+                    try BatchEntry.decode(payload, by: .installed, event: { state.tally.note($0) })
+                    state.tally.dropRound()
+                }
+            }
+            try visit(after: after, through: through) { payload in
+                try BatchEntry.decode(payload, by: .installed, event: { state.tally.note($0) })
+            }
+            var round = ChangeRound(group: runner.group, after: after, through: through)
+            try state.tally.fill(&round) { try pool?.row($0, key: $1) }
+            state.position = through
+            return round
+        }
+    }
+
+    /// Gives the payloads of the entries that have events.
+    private func visit(after: LogIndex, through: LogIndex, _ body: ([UInt8]) throws -> Void) throws {
+        var (position, bytes) = (after, 0)
+        while position < through {
+            guard bytes < Self.bytesPerVisit else { throw NodeFailure("too much has changed") }
+            let entries = try base.log.entries(
+                of: runner.group,
+                from: position.next,
+                through: through,
+                maxBytes: Self.bytesPerRead
+            )
+            for entry in entries where entry.kind == .normal {
+                if !entry.payload.isEmpty, !MarkerEntry.isMarker(entry.payload) { try body(entry.payload) }
+            }
+            bytes += entries.reduce(0) { $0 + $1.payload.count }
+            position = entries.last?.index ?? through
+        }
+    }
+}

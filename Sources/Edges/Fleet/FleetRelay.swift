@@ -1,0 +1,124 @@
+import AsyncHTTPClient
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+import Synchronization
+
+/// A request for the API of another cluster.
+package struct RelayedRequest: Sendable {
+    /// The header fields that are passed on. No cookie and no credentials of the caller are among them.
+    package static let fieldNames = ["Content-Type", "Idempotency-Key", "Last-Event-ID"]
+
+    package let method: String
+    /// Path and query.
+    let target: String
+    package var fields: [(name: String, value: String)] = []
+    package var body: [UInt8] = []
+
+    /// - Parameter line: like `POST /v2/jobs/search?consistency=stale`.
+    /// - Throws: `FleetFailure.invalid` for what is not of the API, and for its fleet and its sessions.
+    package init(line: String) throws {
+        let form = /(GET|POST|PUT|PATCH|DELETE) (\/(?:v2\/|thalweg\/v1\/|metrics$)[A-Za-z0-9\/%?=&,:@*_.~!'()+-]*)/
+        guard line.utf8.count <= 4_096, let match = line.wholeMatch(of: form),
+            !["/thalweg/v1/fleet", "/thalweg/v1/session"].contains(where: match.2.hasPrefix),
+            !["/..", "/./", "//", "%2e"].contains(where: { match.2.lowercased().contains($0) })
+        else {
+            throw FleetFailure.invalid("Expected a request of the API like 'GET /v2/topology', but got something else")
+        }
+        (method, target) = (String(match.1), String(match.2))
+    }
+
+    /// Whether it changes nothing.
+    package var isRead: Bool {
+        let path = target.prefix { $0 != "?" }
+        return method == "GET" || method == "POST" && (path.hasSuffix("/search") || path.contains("/statistics/"))
+    }
+}
+
+/// What another cluster answers.
+package struct RelayedReply: Sendable {
+    private static let bodyLimit = 32 << 20
+    private static let lineLimit = 1 << 20
+
+    fileprivate let response: HTTPClientResponse
+
+    package var status: Int { Int(response.status.code) }
+
+    /// Without parameters.
+    package var mediaType: String {
+        String((response.headers.first(name: "Content-Type") ?? "").lowercased().prefix { $0 != ";" })
+    }
+
+    /// - Throws: `FleetFailure.unreachable`.
+    package func body() async throws -> [UInt8] {
+        do {
+            return Array(try await response.body.collect(upTo: Self.bodyLimit).readableBytesView)
+        } catch {
+            throw FleetFailure.unreachable(
+                "Expected a whole answer of at most 32 MiB from the other cluster; try again"
+            )
+        }
+    }
+
+    /// Gives whole lines as they come, until the body ends or breaks off, or they may not be passed on any more.
+    package func passLines(to write: (String) -> Void, while isAllowed: () async -> Bool) async {
+        var rest: [UInt8] = []
+        var pieces = response.body.makeAsyncIterator()
+        while rest.count <= Self.lineLimit, let piece = try? await pieces.next(), await isAllowed() {
+            rest += piece.readableBytesView
+            guard let end = rest.lastIndex(of: UInt8(ascii: "\n")) else { continue }
+            write(String(decoding: rest[...end], as: UTF8.self))
+            rest.removeFirst(end + 1)
+        }
+    }
+}
+
+extension FleetBook {
+    /// Made when it is first needed, and kept with its connections as long as the process lives.
+    private static let client: HTTPClient = {
+        var configuration = HTTPClient.Configuration()
+        // A redirection could lead to an address that is not allowed.
+        configuration.redirectConfiguration = .disallow
+        configuration.httpVersion = .http1Only
+        configuration.timeout = .init(connect: .seconds(3), read: .seconds(60))
+        configuration.connectionPool.retryConnectionEstablishment = false
+        // Each event stream keeps one.
+        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 300
+        return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+    }()
+
+    /// Sends a request with the member's token. What only reads tries all of its nodes; a change is sent once, and the
+    /// next one goes to another node if this one failed.
+    ///
+    /// - Throws: `FleetFailure`.
+    package func send(_ relayed: RelayedRequest, to member: FleetMember) async throws -> RelayedReply {
+        var reason = ""
+        let first = failures.withLock { $0[member.name] ?? 0 }
+        for turn in first..<first + (relayed.isRead ? member.addresses.count : 1) {
+            let address = member.addresses[turn % member.addresses.count]
+            try check(address)
+            var request = HTTPClientRequest(url: "\(address)\(relayed.target)")
+            request.method = HTTPMethod(rawValue: relayed.method)
+            request.headers = HTTPHeaders(relayed.fields)
+            if let token = member.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
+            if !relayed.body.isEmpty { request.body = .bytes(ByteBuffer(bytes: relayed.body)) }
+            request.tlsConfiguration = member.security
+            let response: HTTPClientResponse
+            do {
+                response = try await Self.client.execute(request, timeout: .seconds(relayed.isRead ? 15 : 60))
+            } catch {
+                if Task.isCancelled { break }
+                let isInsecure = error is NIOSSLError || error is NIOSSLExtraError
+                reason = isInsecure ? "\(address) has no certificate that is trusted" : "\(address) does not answer"
+                if member.addresses.count > 1 { failures.withLock { $0[member.name] = turn + 1 } }
+                continue
+            }
+            // Passed on, it would tell the caller that their own session has ended.
+            guard response.status != .unauthorized else {
+                throw FleetFailure.unreachable("Cluster '\(member.name)' refuses the token; add it with a valid one")
+            }
+            return RelayedReply(response: response)
+        }
+        throw FleetFailure.unreachable("Cluster '\(member.name)' cannot be reached: \(reason)")
+    }
+}

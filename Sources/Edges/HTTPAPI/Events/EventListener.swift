@@ -1,0 +1,106 @@
+import Gateway
+import Identifiers
+import JSON
+import ProcessEngine
+
+/// Turns changes into the server-sent events that one client wants, and may see.
+struct EventListener {
+    /// What a client asks for; an empty list lets all pass.
+    struct Filter {
+        var instances: [Key] = []
+        var processes: [String] = []
+        var tenants: [String] = []
+        var kinds = ChangeKinds.all
+    }
+
+    /// What one event says of a process.
+    private struct Notice {
+        var kinds: ChangeKinds = []
+        var instances: Set<Key> = []
+        var hasMore = false
+    }
+
+    /// With these bounds a client is sent some tens of kilobytes at a time, whatever the load.
+    static let keysPerEvent = 50
+    static let eventsAtOnce = 30
+
+    let filter: Filter
+    /// Nil on a server without login.
+    let access: Access?
+    var position: EventPosition
+
+    /// An event that says only how far the client has heard.
+    func event(_ name: String) -> String { "event: \(name)\nid: \(self.position.text)\ndata: {}\n\n" }
+
+    /// Goes on behind these rounds without telling of them.
+    mutating func skip(_ rounds: [ChangeRound]) {
+        for round in rounds { self.position.entries[round.group] = round.through }
+    }
+
+    /// - Returns: what to send; empty if nothing concerns this client.
+    mutating func hear(_ rounds: [ChangeRound]) -> String {
+        self.skip(rounds)
+        var notices: [ProcessName: Notice] = [:]
+        for round in rounds {
+            for (name, changes) in round.processes {
+                let kinds = self.kinds(of: name)
+                if !kinds.isEmpty { self.add(changes, kinds, to: &notices[name, default: Notice()]) }
+            }
+        }
+        let told = notices.filter { !$0.value.kinds.isEmpty }.sorted { $0.key < $1.key }
+        guard told.count <= Self.eventsAtOnce else { return self.event("reset") }
+        let isComplete = rounds.allSatisfy(\.isComplete)
+        var text = ""
+        for (place, (name, notice)) in told.enumerated() {
+            // Only the last one has the id: who is cut off before it hears all of them again.
+            let id = isComplete && place == told.count - 1 ? "id: \(self.position.text)\n" : ""
+            text += "event: change\n\(id)data: \(Self.data(name, notice))\n\n"
+        }
+        return isComplete ? text : text + self.event("reset")
+    }
+
+    /// What the client wants to hear of a process, and could find out by searching.
+    private func kinds(of name: ProcessName) -> ChangeKinds {
+        guard self.filter.processes.isEmpty || self.filter.processes.contains(name.processID),
+            self.filter.tenants.isEmpty || self.filter.tenants.contains(name.tenantID)
+        else { return [] }
+        guard let access else { return self.filter.kinds }
+        guard access.belongs(to: name.tenantID) else { return [] }
+        var allowed: ChangeKinds = []
+        if access.allows(.readInstance, on: name.processID) { allowed = .all.subtracting([.task, .process]) }
+        if access.allows(.process("READ_USER_TASK"), on: name.processID) { allowed.insert(.task) }
+        if access.allows(.readDefinition, on: name.processID) { allowed.insert(.process) }
+        return allowed.intersection(self.filter.kinds)
+    }
+
+    private func add(_ changes: ProcessChanges, _ wanted: ChangeKinds, to notice: inout Notice) {
+        func add(_ key: Key, _ all: ChangeKinds) {
+            let kinds = all.intersection(wanted)
+            guard !kinds.isEmpty else { return }
+            notice.kinds.formUnion(kinds)
+            if notice.instances.count < Self.keysPerEvent {
+                notice.instances.insert(key)
+            } else if !notice.hasMore {
+                notice.hasMore = !notice.instances.contains(key)
+            }
+        }
+        guard self.filter.instances.isEmpty else {
+            for key in self.filter.instances { add(key, changes.instances[key] ?? []) }
+            return
+        }
+        for (key, kinds) in changes.instances { add(key, kinds) }
+        if changes.hasOtherVersions { notice.kinds.formUnion(wanted.intersection(.process)) }
+    }
+
+    private static func data(_ name: ProcessName, _ notice: Notice) -> String {
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("tenantId", name.tenantID)
+        writer.member("processDefinitionId", name.processID)
+        writer.stringsMember("kinds", notice.kinds.names)
+        writer.stringsMember("processInstanceKeys", notice.instances.sorted().map(\.description))
+        writer.member("hasMoreInstances", notice.hasMore)
+        writer.endObject()
+        return String(decoding: writer.bytes, as: UTF8.self)
+    }
+}

@@ -1,0 +1,27 @@
+import Identifiers
+
+/// How far a client has heard, as the id of an event: the beginning of the cluster's id, then an entry of each group,
+/// like `3f9a21c0.1-520.2-33`. Entries have the same numbers on every node, so any of them can go on from there.
+struct EventPosition: Equatable {
+    private let cluster: Substring
+    var entries: [GroupID: LogIndex] = [:]
+
+    init(clusterID: String) { self.cluster = clusterID.prefix(8) }
+
+    /// Nil for what is no id of this cluster.
+    init?(_ text: String, clusterID: String) {
+        self.init(clusterID: clusterID)
+        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        guard parts.first == self.cluster else { return nil }
+        for part in parts.dropFirst() {
+            let numbers = part.split(separator: "-", omittingEmptySubsequences: false)
+            guard numbers.count == 2, let group = UInt8(numbers[0]), let index = Int64(numbers[1]) else { return nil }
+            self.entries[GroupID(UInt32(group))] = LogIndex(UInt64(index))
+        }
+    }
+
+    var text: String {
+        let groups = self.entries.sorted { $0.key < $1.key }.map { ".\($0.key.rawValue)-\($0.value.rawValue)" }
+        return self.cluster + groups.joined()
+    }
+}

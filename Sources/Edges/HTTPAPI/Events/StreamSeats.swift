@@ -1,0 +1,43 @@
+import Synchronization
+
+/// Counts the open event streams of a node, so that there are not too many, and nobody takes all of them.
+final class StreamSeats: Sendable {
+    /// Is free again when nobody holds it any more.
+    final class Seat: Sendable {
+        private let seats: StreamSeats
+        private let holder: String?
+
+        fileprivate init(_ seats: StreamSeats, _ holder: String?) {
+            self.seats = seats
+            self.holder = holder
+        }
+
+        deinit {
+            self.seats.holders.withLock { holders in
+                if let place = holders.firstIndex(of: self.holder) { holders.remove(at: place) }
+            }
+        }
+    }
+
+    static let limit = 256
+    static let limitPerCaller = 32
+
+    private let holders = Mutex<[String?]>([])
+
+    /// - Parameter holder: nil on a server without login.
+    /// - Throws: `Problem` (429).
+    func take(for holder: String?) throws -> Seat {
+        try self.holders.withLock { holders in
+            guard holders.count < Self.limit,
+                holder == nil || holders.count(where: { $0 == holder }) < Self.limitPerCaller
+            else {
+                throw Problem.tooMany(
+                    "Expected at most \(Self.limit) event streams on a node and \(Self.limitPerCaller) of one caller, "
+                        + "but got more; close some, or ask another node"
+                )
+            }
+            holders.append(holder)
+        }
+        return Seat(self, holder)
+    }
+}

@@ -1,0 +1,84 @@
+import Gateway
+import NIOHTTP1
+import ProcessEngine
+
+/// Server-sent events that say which instances have changed (docs/reference/events.md).
+enum EventRoutes {
+    static let routes = [Route(.GET, "/thalweg/v1/events", stream).needing(.login)]
+
+    private static let pace = Duration.milliseconds(100)
+    private static let heartbeat = Duration.seconds(5)
+    private static let valuesPerFilter = 50
+
+    @Sendable
+    private static func stream(_ call: Call) async throws -> Response {
+        guard let changes = call.backend.console.changes else { throw Problem.unsupported("The event stream") }
+        let filter = try Self.filter(call)
+        let clusterID = await call.backend.status.clusterStatus().clusterID
+        let lastID = call.request.header("Last-Event-ID")
+        let resumed = lastID.flatMap { EventPosition($0, clusterID: clusterID) }
+        let seat = try call.backend.console.seats.take(for: call.access?.subject)
+        return .events { write in
+            let position = resumed ?? EventPosition(clusterID: clusterID)
+            var listener = EventListener(filter: filter, access: call.access, position: position)
+            if resumed == nil { listener.skip(await changes.changes(after: [:])) }
+            write(listener.event("ready") + (lastID != nil && resumed == nil ? listener.event("reset") : ""))
+            var writtenAt = ContinuousClock.now
+            repeat {
+                var text = listener.hear(await changes.changes(after: listener.position.entries))
+                if text.isEmpty, ContinuousClock.now - writtenAt >= Self.heartbeat {
+                    text = listener.event("heartbeat")
+                }
+                if text.isEmpty { continue }
+                if let caller = call.caller, await call.backend.gate?.stillAdmits(caller) != true { break }
+                write(text)
+                writtenAt = .now
+            } while (try? await Task.sleep(for: Self.pace)) != nil
+            withExtendedLifetime(seat) {}
+        }
+    }
+
+    private static func filter(_ call: Call) throws -> EventListener.Filter {
+        try call.checkQuery(["instance", "process", "kind", "tenant"])
+        func values(_ name: String) throws -> [String] {
+            let values = call.queryValues(name)
+            guard values.count <= Self.valuesPerFilter else {
+                throw Problem.invalid("Expected at most \(Self.valuesPerFilter) values for '\(name)', but got more")
+            }
+            return values
+        }
+        let kinds = try values("kind").map { name in
+            guard let kind = ChangeKinds.named.first(where: { $0.name == name })?.kind else {
+                let known = ChangeKinds.all.names.joined(separator: ", ")
+                throw Problem.invalid("Expected one of \(known) for 'kind', but got \(Problem.quoted(name))")
+            }
+            return kind
+        }
+        return EventListener.Filter(
+            instances: try values("instance").map { try Call.key($0, name: "instance") },
+            processes: try values("process"),
+            tenants: try values("tenant"),
+            kinds: kinds.isEmpty ? .all : ChangeKinds(kinds)
+        )
+    }
+}
+
+extension Response {
+    /// A stream of server-sent events, which neither browsers nor proxies are to keep.
+    static func events(_ feed: @escaping @Sendable (_ write: @Sendable (String) -> Void) async -> Void) -> Response {
+        let fields = [("Cache-Control", "no-store"), ("X-Accel-Buffering", "no")]
+        var response = Response(status: 200, contentType: "text/event-stream", fields: fields)
+        response.feed = feed
+        return response
+    }
+}
+
+extension Call {
+    /// All values of a query parameter, which may be repeated or have several with commas between them.
+    func queryValues(_ name: String) -> [String] {
+        self.request.target.query.split(separator: "&").filter { $0.hasPrefix(name + "=") }.flatMap { pair in
+            Self.unescaped(pair.dropFirst(name.count + 1).utf8).split(separator: ",", omittingEmptySubsequences: false)
+                .map(String.init)
+        }
+    }
+}

@@ -1,0 +1,126 @@
+import Fleet
+import JSON
+import NIOHTTP1
+import ProcessEngine
+
+/// Other clusters, which administrators reach through this node (decision 131).
+enum FleetRoutes {
+    static let routes = [
+        route(.GET, "", list),
+        route(.PUT, "/{name}", add),
+        route(.DELETE, "/{name}", remove),
+        // Three ways, so that the audit log has the changes and not every look.
+        route(.GET, "/{name}/relay") { try await relay($0, allowing: { $0.method == "GET" }) },
+        route(.POST, "/{name}/search") { try await relay($0, allowing: \.isRead) },
+        route(.POST, "/{name}/relay", body: .multipart) { try await relay($0, allowing: { _ in true }) },
+    ]
+
+    /// Says what is to be sent. A browser sends it for no link and no form, so no answer is ever shown as a page.
+    private static let requestField = "Thalweg-Request"
+    /// What another cluster calls anything else is passed on as plain text.
+    private static let mediaTypes = ["application/json", "application/problem+json", "text/xml"]
+
+    private static func route(
+        _ method: HTTPMethod,
+        _ path: String,
+        body: BodyUse? = nil,
+        _ handler: @escaping Route.Handler
+    ) -> Route {
+        Route(method, "/thalweg/v1/fleet" + path, body: body) { call in
+            do { return try await handler(call) } catch let failure as FleetFailure { throw Self.problem(failure) }
+        }.needing(.administrator)
+    }
+
+    private static func problem(_ failure: FleetFailure) -> Problem {
+        switch failure {
+        case .invalid(let reason): .invalid(reason)
+        case .notAllowed(let reason): .forbidden(reason)
+        case .unknown(let reason): .notFound(reason)
+        case .unreachable(let reason): Problem(status: 502, title: "BAD_GATEWAY", detail: reason)
+        }
+    }
+
+    private static func book(_ call: Call) throws -> FleetBook {
+        guard let fleet = call.backend.console.fleet else {
+            throw Problem.forbidden("This node may reach no other cluster; start it with --fleet-allow and an address")
+        }
+        return fleet
+    }
+
+    @Sendable
+    private static func list(_ call: Call) async throws -> Response {
+        let fleet = call.backend.console.fleet
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.stringsMember("allowed", fleet?.allowed.map(\.description) ?? [])
+        writer.key("items")
+        writer.beginArray()
+        for member in fleet?.members ?? [] {
+            writer.beginObject()
+            writer.member("name", member.name)
+            writer.optionalMember("colour", member.colour?.rawValue)
+            writer.stringsMember("addresses", member.addresses.map(\.description))
+            writer.endObject()
+        }
+        writer.endArray()
+        writer.endObject()
+        return .json(writer)
+    }
+
+    @Sendable
+    private static func add(_ call: Call) async throws -> Response {
+        let fleet = try Self.book(call)
+        let body = try call.object(allowed: ["addresses", "token", "colour", "authority"])
+        let member = try FleetMember(
+            name: String(call.parameter),
+            colour: try body.string("colour"),
+            addresses: try body.strings("addresses") ?? [],
+            token: try body.string("token"),
+            authority: try body.string("authority")
+        )
+        call.note?.set(related: member.addresses.map(\.description).joined(separator: " "))
+        try await fleet.add(member)
+        return .done()
+    }
+
+    @Sendable
+    private static func remove(_ call: Call) async throws -> Response {
+        try await Self.book(call).remove(String(call.parameter))
+        return .done()
+    }
+
+    private static func relay(_ call: Call, allowing isAllowed: (RelayedRequest) -> Bool) async throws -> Response {
+        let fleet = try Self.book(call)
+        let member = try fleet.member(String(call.parameter))
+        let line = call.request.header(Self.requestField) ?? ""
+        var request = try RelayedRequest(line: line)
+        guard isAllowed(request) else {
+            throw Problem.invalid("Expected a request that only reads; send others with POST to …/relay")
+        }
+        call.note?.set(related: line)
+        request.fields = RelayedRequest.fieldNames.compactMap { name in call.request.header(name).map { (name, $0) } }
+        request.body = call.request.body
+        let reply = try await fleet.send(request, to: member)
+        if reply.status == 200, reply.mediaType == "text/event-stream" { return try Self.stream(reply, call) }
+        guard (200..<300).contains(reply.status) || (400..<600).contains(reply.status) else {
+            throw FleetFailure.unreachable("Cluster '\(member.name)' answers \(reply.status); check its address")
+        }
+        guard reply.status != 204 else { return .done() }
+        let mediaType = Self.mediaTypes.first { $0 == reply.mediaType } ?? "text/plain; charset=utf-8"
+        var response = Response.bytes(try await reply.body(), contentType: mediaType)
+        response.status = reply.status
+        response.fields = [("Cache-Control", "no-store"), ("X-Content-Type-Options", "nosniff")]
+        return response
+    }
+
+    private static func stream(_ reply: RelayedReply, _ call: Call) throws -> Response {
+        let seat = try call.backend.console.seats.take(for: call.access?.subject)
+        return .events { write in
+            await reply.passLines(to: write) {
+                guard let caller = call.caller else { return true }
+                return await call.backend.gate?.stillAdmits(caller) == true
+            }
+            withExtendedLifetime(seat) {}
+        }
+    }
+}
