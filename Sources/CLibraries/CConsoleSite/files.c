@@ -11,6 +11,12 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/api.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/api.mjs"
     , 0}},
+    {"assets/charts.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/charts.mjs"
+    , 0}},
+    {"assets/clusters.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/clusters.mjs"
+    , 0}},
     {"assets/console.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/console.mjs"
     , 0}},
@@ -28,6 +34,9 @@ static const struct ConsoleSiteFile files[] = {
     , 0}},
     {"assets/css/parts.css", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/css/parts.css"
+    , 0}},
+    {"assets/css/upkeep.css", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/css/upkeep.css"
     , 0}},
     {"assets/diagram/badges.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/diagram/badges.mjs"
@@ -77,8 +86,14 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/element.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/element.mjs"
     , 0}},
+    {"assets/events.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/events.mjs"
+    , 0}},
     {"assets/figures.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/figures.mjs"
+    , 0}},
+    {"assets/forms.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/forms.mjs"
     , 0}},
     {"assets/frame.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/frame.mjs"
@@ -95,6 +110,9 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/keys.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/keys.mjs"
     , 0}},
+    {"assets/lists.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/lists.mjs"
+    , 0}},
     {"assets/live.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/live.mjs"
     , 0}},
@@ -104,6 +122,9 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/main.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/main.mjs"
     , 0}},
+    {"assets/metrics.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/metrics.mjs"
+    , 0}},
     {"assets/models.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/models.mjs"
     , 0}},
@@ -112,6 +133,18 @@ static const struct ConsoleSiteFile files[] = {
     , 0}},
     {"assets/pages.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages.mjs"
+    , 0}},
+    {"assets/pages/about.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/about.mjs"
+    , 0}},
+    {"assets/pages/accounts.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/accounts.mjs"
+    , 0}},
+    {"assets/pages/alarms.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/alarms.mjs"
+    , 0}},
+    {"assets/pages/audit.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/audit.mjs"
     , 0}},
     {"assets/pages/bulk.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/bulk.mjs"
@@ -125,6 +158,15 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/pages/cluster.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/cluster.mjs"
     , 0}},
+    {"assets/pages/drills.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/drills.mjs"
+    , 0}},
+    {"assets/pages/fleet.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/fleet.mjs"
+    , 0}},
+    {"assets/pages/grants.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/grants.mjs"
+    , 0}},
     {"assets/pages/incidents.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/incidents.mjs"
     , 0}},
@@ -137,8 +179,20 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/pages/instances.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/instances.mjs"
     , 0}},
+    {"assets/pages/jobs.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/jobs.mjs"
+    , 0}},
+    {"assets/pages/messages.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/messages.mjs"
+    , 0}},
+    {"assets/pages/nodes.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/nodes.mjs"
+    , 0}},
     {"assets/pages/operations.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/operations.mjs"
+    , 0}},
+    {"assets/pages/overlays.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/overlays.mjs"
     , 0}},
     {"assets/pages/overview.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/overview.mjs"
@@ -155,11 +209,23 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/pages/selection.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/selection.mjs"
     , 0}},
+    {"assets/pages/start.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/start.mjs"
+    , 0}},
     {"assets/pages/tasks.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/tasks.mjs"
     , 0}},
+    {"assets/pages/tree.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/tree.mjs"
+    , 0}},
+    {"assets/pages/upkeep.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/upkeep.mjs"
+    , 0}},
     {"assets/pages/variables.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/variables.mjs"
+    , 0}},
+    {"assets/pages/views.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/views.mjs"
     , 0}},
     {"assets/parts.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/parts.mjs"
@@ -167,11 +233,17 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/render.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/render.mjs"
     , 0}},
+    {"assets/rights.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/rights.mjs"
+    , 0}},
     {"assets/route.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/route.mjs"
     , 0}},
     {"assets/text.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/text.mjs"
+    , 0}},
+    {"assets/texts/accounts.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/texts/accounts.mjs"
     , 0}},
     {"assets/texts/elements.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/texts/elements.mjs"
@@ -184,6 +256,12 @@ static const struct ConsoleSiteFile files[] = {
     , 0}},
     {"assets/texts/states.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/texts/states.mjs"
+    , 0}},
+    {"assets/texts/upkeep.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/texts/upkeep.mjs"
+    , 0}},
+    {"assets/texts/work.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/texts/work.mjs"
     , 0}},
 };
 

@@ -224,6 +224,7 @@ extension LocalCluster {
         let prefix = style.strong("node \(node.nodeID) |") + " "
         let arguments =
             ["serve", "--data", dataFolder(node), "--port", String(node.httpPort)] + definition.serveOptions
+            + definition.nodes.flatMap { ["--console-url", "http://127.0.0.1:\($0.httpPort)"] }
         var options = PlatformOptions()
         // A session of its own: Ctrl-C reaches this process alone, which then stops the nodes in order.
         options.createSession = true

@@ -13,6 +13,8 @@ final class DrillCluster: Sendable {
         /// Holds everything of the drill that is not worth keeping.
         var folder: String
         var serveOptions: [String] = []
+        /// Whether somebody may watch in a browser, which is to go on at another node when its own is killed.
+        var isWatched = false
         /// Changes to every node's environment, by node.
         var environment: [Int: [String: String]] = [:]
         /// How many seconds node certificates are good; nil is the command's default.
@@ -172,6 +174,7 @@ final class DrillCluster: Sendable {
         if let site = self.settings.sites.dropFirst(node).first {
             command += ["--site", site.name, "--election-priority", String(site.electionPriority)]
         }
+        if self.settings.isWatched { command += self.addresses.all.flatMap { ["--console-url", "\($0)"] } }
         if node == 0, let backups = self.settings.backups {
             command += ["--backup-dir", backups, "--backup-every", "never", "--backup-log-every", "1s"]
             command += ["--backup-rate", "1000"]

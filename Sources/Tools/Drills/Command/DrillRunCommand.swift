@@ -79,7 +79,8 @@ struct DrillRunCommand: AsyncParsableCommand {
             try self.chooseCluster(&options, &scenario)
             let (finalScenario, finalOptions) = (scenario, options)
             let isStory = self.story
-            let narrator: any DrillNarrator = isStory ? DemoStory() : LiveOutput(isQuiet: self.quiet)
+            let narrator: any DrillNarrator =
+                isStory ? DemoStory(waitsForViewer: self.stay) : LiveOutput(isQuiet: self.quiet)
             return try await onOwnThread {
                 try DrillRun.perform(finalScenario, finalOptions, narrator: narrator) { record, history, stage in
                     var record = record
@@ -118,6 +119,7 @@ struct DrillRunCommand: AsyncParsableCommand {
             )
         }
         print("\nReport: \(options.reportFolder)/report.html")
+        if let address = stage.introductions.first?.address { print("Console: \(address)/") }
         StandardOutput.flush()
         while !Interruption.signal.value { MonotonicClock.sleep(seconds: 0.1) }
     }

@@ -18,6 +18,10 @@ final class DemoStory: DrillNarrator {
 
     private let state = Mutex(State())
     private let isTerminal = isatty(1) == 1
+    private let waitsForViewer: Bool
+
+    /// - Parameter waitsForViewer: whether somebody at a terminal gets the time to open the console.
+    init(waitsForViewer: Bool) { self.waitsForViewer = waitsForViewer }
 
     var countsInstances: Bool { true }
 
@@ -35,6 +39,7 @@ final class DemoStory: DrillNarrator {
                 state.addresses[node.node] = node.address
                 self.say("  node \(node.node + 1)  process \(node.process ?? 0) at \(node.address)", &state)
             }
+            if let first = nodes.first { self.invite(to: first.address, &state) }
         case .role(let change): self.role(change, &state)
         case .struck(_, let target, let time):
             state.struckAt = time
@@ -62,6 +67,14 @@ final class DemoStory: DrillNarrator {
                 &state
             )
         }
+    }
+
+    private func invite(to address: HTTPAddress, _ state: inout State) {
+        self.say("Watch it in the console: \(address)/", &state)
+        guard self.waitsForViewer, self.isTerminal, isatty(0) == 1 else { return }
+        self.say("The load begins when you press Enter, or in 20 seconds.", &state)
+        var input = pollfd(fd: 0, events: Int16(POLLIN), revents: 0)
+        if poll(&input, 1, 20_000) > 0 { _ = readLine() }
     }
 
     private func role(_ change: RoleChange, _ state: inout State) {

@@ -81,6 +81,7 @@ final class DrillStage: Sendable {
         var settings = DrillCluster.Settings(executable: options.executable, folder: folder)
         settings.isCluster = scenario.nodes > 1
         settings.serveOptions = scenario.serveOptions
+        settings.isWatched = options.stays
         settings.groups = scenario.groups
         settings.sites = scenario.sitesOfNodes
         if !settings.isCluster, scenario.groups > 1 { settings.serveOptions += ["--groups", "\(scenario.groups)"] }

@@ -34,6 +34,7 @@ function answer(respond) {
 /** A console without a document. */
 function silentConsole(route = { page: 'none', query: {} }) {
     const console = new Console();
+    console.about = { clusterId: '0123456789abcdef', caller: { isAdministrator: true, permissions: [] } };
     return Object.assign(console, { route, state: { isStale: false }, local: {}, draw() {}, tell() {} });
 }
 

@@ -80,6 +80,7 @@ test('every text that a page names is there, and every text is named', () => {
     for (const [, key] of sources.matchAll(/\bt\('([^']+)'/g)) assert.ok(texts[key], `there is no text '${key}'`);
     const beginnings = [...sources.matchAll(/`([a-z]+\.)\$\{/g)].map(match => match[1]);
     const groups = ['state.', 'job.', 'node.', 'error.', 'operation.', 'advice.', 'problem.'];
+    groups.push('placed.', 'severity.', 'alarm.', 'accounts.password-');
     for (const key of Object.keys(texts)) {
         const isUsed = named.includes(key) || [...beginnings, ...groups].some(beginning => key.startsWith(beginning));
         assert.ok(isUsed, `nothing names the text '${key}'`);

@@ -1,4 +1,4 @@
-// Requests to the node that served this page.
+// Requests to the node that served this page, and through it to other clusters.
 
 import { serialized } from './json.mjs';
 
@@ -16,6 +16,25 @@ export class Problem extends Error {
     }
 }
 
+/** The cluster of the fleet that this tab shows; nothing for the node's own. */
+export const shownCluster = () => new URLSearchParams(globalThis.location?.search).get('cluster') ?? undefined;
+
+/**
+ * Method, path and header fields of a request for a cluster.
+ * @param {string | null} [cluster] null is the node's own, whichever is shown
+ */
+function addressed(method, path, cluster = shownCluster()) {
+    // No page of another site can send this field, so the server takes the session's cookie beside it.
+    const fields = { 'X-Requested-With': 'Thalweg' };
+    if (!cluster) return { method, path, fields };
+    const isSearch = method === 'POST' && /\/search(\?|$)|\/statistics\//.test(path);
+    return {
+        method: method === 'GET' ? 'GET' : 'POST',
+        path: `/thalweg/v1/fleet/${encodeURIComponent(cluster)}/${isSearch ? 'search' : 'relay'}`,
+        fields: { ...fields, 'Thalweg-Request': `${method} ${path}` },
+    };
+}
+
 /** Repeating a command must not carry it out twice. */
 function requestKey() {
     return [...crypto.getRandomValues(new Uint8Array(16))].map(byte => byte.toString(16).padStart(2, '0')).join('');
@@ -28,16 +47,16 @@ function answered(response, text) {
     throw new Problem(response.status, body.title ?? response.statusText, body.detail ?? String(body).slice(0, 500));
 }
 
-async function request(method, path, { body, signal, headers, time = queryTime } = {}) {
+async function request(method, path, { body, signal, headers, cluster, time = queryTime } = {}) {
     const isPlain = body === undefined || body instanceof FormData;
-    // No page of another site can send this field, so the server takes the session's cookie beside it.
-    const fields = { 'X-Requested-With': 'Thalweg', ...headers };
+    const sent = addressed(method, path, cluster);
+    const fields = { ...sent.fields, ...headers };
     const end = AbortSignal.timeout(time);
     let response;
     let text;
     try {
-        response = await fetch(path, {
-            method,
+        response = await fetch(sent.path, {
+            method: sent.method,
             signal: signal ? AbortSignal.any([signal, end]) : end,
             cache: 'no-store',
             headers: isPlain ? fields : { 'Content-Type': 'application/json', ...fields },
@@ -79,9 +98,10 @@ const pauses = [300, 1_000, 2_000];
  * @param {string} method
  * @param {string} path
  * @param {object | FormData} [body]
+ * @param {{cluster?: string | null}} [where]
  */
-export async function command(method, path, body) {
-    const options = { body, headers: { 'Idempotency-Key': requestKey() }, time: commandTime };
+export async function command(method, path, body, { cluster } = {}) {
+    const options = { body, cluster, headers: { 'Idempotency-Key': requestKey() }, time: commandTime };
     for (const pause of pauses) {
         try {
             return await request(method, path, options);
@@ -94,9 +114,22 @@ export async function command(method, path, body) {
 }
 
 /** Begins a session. Its cookie is the browser's business: no script can read it. */
-export const logIn = (username, password) => request('POST', '/thalweg/v1/session', { body: { username, password } });
+export const logIn = (username, password) =>
+    request('POST', '/thalweg/v1/session', { body: { username, password }, cluster: null });
 
-export const logOut = () => request('DELETE', '/thalweg/v1/session');
+export const logOut = () => request('DELETE', '/thalweg/v1/session', { cluster: null });
+
+/** Asks once, and never for what is stale. */
+export const probe = (path, body, { method = body ? 'POST' : 'GET', ...options } = {}) =>
+    request(method, path, { body, ...options });
+
+/** The body of a stream of events, which goes on behind `lastID`. */
+export async function openStream(path, lastID, signal) {
+    const sent = addressed('GET', path);
+    const headers = lastID ? { ...sent.fields, 'Last-Event-ID': lastID } : sent.fields;
+    const response = await fetch(sent.path, { headers, signal, cache: 'no-store' });
+    return response.ok ? response.body : answered(response, await response.text());
+}
 
 /** What a batch operation would do, without doing it. */
 export const rehearsal = (path, body) => request('POST', `${path}?dryRun=true`, { body, time: commandTime });

@@ -1,22 +1,28 @@
 // Holds what the page shows: where the reader is, what was loaded, what is asked and told.
 
-import { query } from './api.mjs';
-import { frame } from './frame.mjs';
+import { query, shownCluster } from './api.mjs';
+import { clusterState, moveIfLost, shownName } from './clusters.mjs';
+import { listen } from './events.mjs';
+import { described, frame } from './frame.mjs';
 import { keyPressed } from './keys.mjs';
 import { watch } from './live.mjs';
-import { loginPage } from './login.mjs';
+import { loginDialog, loginPage } from './login.mjs';
 import { problemText } from './notices.mjs';
 import { pages, unknownPage } from './pages.mjs';
 import { render } from './render.mjs';
+import { seesCluster } from './rights.mjs';
 import { linkWith, parseRoute } from './route.mjs';
 import { chooseLanguage, languageTag, t } from './text.mjs';
 
+/** Between two loads of a page that is told of changes: for what events do not say. */
+const quietTime = 15_000;
 const noticeTime = 6_000;
 
 /**
  * What a page is given as its only value.
  *
  * - `route`: where the reader is
+ * - `about`: which cluster it is, and what the reader may do there (rights.mjs)
  * - `data`: what the page's `load` returned last
  * - `local`: what the page keeps while it is open; changed by `change`
  * - `act`: does something and tells what came of it
@@ -34,38 +40,59 @@ export class Console {
         addEventListener('hashchange', () => this.isLocked || this.open());
         addEventListener('keydown', event => this.isLocked || keyPressed(this, event));
         this.begin();
+        if (new URLSearchParams(location.search).has('moved')) {
+            history.replaceState(null, '', `/${location.hash}`);
+            this.tell(t('stale.moved'));
+        }
     }
 
-    /** Loads everything anew: at the start, and after a login. */
-    begin() {
+    /**
+     * Loads everything anew: at the start, and after a login.
+     * @param {string} [username] who has logged in: the same reader goes on with the dialog that was open
+     */
+    begin(username) {
+        if (username !== this.me?.username || !this.question) this.route = this.about = this.me = undefined;
+        if (this.question) this.question.problem = undefined;
         this.isLocked = false;
         this.loginProblem = undefined;
-        this.route = undefined;
         this.open();
-        // The state of the cluster stands on every page.
         this.watching = watch(
-            reader => reader.get('/thalweg/v1/cluster/status'),
-            status => {
-                this.status = status;
-                this.show(status);
-            },
+            reader => this.loadStatus(reader),
+            status => this.statusChanged(status),
             { every: 3_000 },
         );
-        query('/v2/authentication/me').then(
-            me => {
-                this.me = me;
-                this.draw();
-            },
-            // What is wrong, the page finds out by itself.
-            () => {},
-        );
+        // What is wrong, the page finds out by itself.
+        const keep = (path, use) =>
+            query(path, { cluster: null })
+                .then(use, () => {})
+                .then(() => this.draw());
+        keep('/v2/authentication/me', me => (this.me = me));
+        const member = fleet => fleet.items.find(item => item.name === shownCluster());
+        if (shownCluster()) keep('/thalweg/v1/fleet', fleet => (this.colour = member(fleet)?.colour));
     }
 
-    /** Forgets what was shown, and asks who the reader is. */
+    /** What stands on every page: which cluster it is, how it is, and what the reader may do there. */
+    async loadStatus(reader) {
+        this.about = await reader.get('/thalweg/v1/about');
+        if (!seesCluster(this)) return undefined;
+        const paths = ['/thalweg/v1/cluster/status', '/thalweg/v1/alarms'];
+        const [status, alarms] = await Promise.all(paths.map(path => reader.get(path)));
+        return { ...status, alarms };
+    }
+
+    statusChanged(status) {
+        // A cluster that has lost its majority sends no events either.
+        const before = clusterState(this.status);
+        if (before !== 'asked' && before !== clusterState(status)) this.loading?.hurry();
+        this.status = status;
+        if (status.error?.status === 0 || status.error?.title === 'TIMEOUT') moveIfLost(this);
+        this.show(status);
+    }
+
+    /** Hides what was shown, and asks who the reader is. A dialog stays, with what was typed into it. */
     lock() {
-        this.loading?.stop();
-        this.watching?.stop();
-        this.loading = this.watching = this.me = this.question = undefined;
+        for (const part of [this.loading, this.watching, this.stream]) part?.stop();
+        this.loading = this.watching = this.stream = undefined;
         this.status = {};
         this.notices = [];
         this.isLocked = true;
@@ -105,19 +132,45 @@ export class Console {
             this.notices = this.notices.filter(notice => !notice.isProblem);
             scrollTo(0, 0);
         }
-        const { load, every } = this.page;
-        this.loading =
-            load &&
-            watch(
-                reader => load(reader, this),
-                state => {
-                    this.state = state;
-                    this.show(state);
-                },
-                { every, state: this.state },
-            );
+        const { every = 1_000, quiet = quietTime, pace } = this.page;
+        const usual = data => (typeof every === 'function' ? every(data) : every);
+        this.loading = watch(
+            reader => this.load(reader),
+            state => {
+                this.state = state;
+                this.follow();
+                this.show(state);
+            },
+            { every: data => (this.isLive ? Math.max(quiet, usual(data)) : usual(data)), pace, state: this.state },
+        );
         this.draw();
         if (before && !isSame) document.getElementById('content').focus({ preventScroll: true });
+    }
+
+    /** Whether the page is for this reader. */
+    get isAllowed() {
+        return this.page.isFor?.(this) ?? true;
+    }
+
+    /** Nothing is asked for that would be refused: every refusal is an entry in the audit log. */
+    async load(reader) {
+        this.about ??= await reader.get('/thalweg/v1/about');
+        return this.isAllowed ? (this.page.load?.(reader, this) ?? {}) : undefined;
+    }
+
+    /** Listens to the events that concern what is shown. */
+    follow() {
+        const news = this.data && this.page.news?.(this);
+        const filter = news && String(new URLSearchParams(news.filter(([, value]) => value)));
+        if (filter === this.stream?.filter) return;
+        this.stream?.stop();
+        this.isLive = false;
+        const changed = isLive => {
+            if (isLive !== this.isLive && !isLive) this.watching?.refresh();
+            this.isLive = isLive;
+            this.loading?.hurry();
+        };
+        this.stream = news && listen(filter, changed);
     }
 
     go(address) {
@@ -143,10 +196,11 @@ export class Console {
     draw() {
         if (this.isLocked) {
             document.title = t('login.title');
-            render(this.container, [loginPage(this)]);
+            const kept = this.question && [described(this.question.view, this), loginDialog(this)];
+            render(this.container, kept ?? loginPage(this));
             return;
         }
-        document.title = `${this.page.title?.(this) ?? t('page.unknown')} – Thalweg`;
+        document.title = `${this.page.title?.(this) ?? t('page.unknown')} – ${shownName(this) ?? 'Thalweg'}`;
         render(this.container, frame(this));
     }
 

@@ -1,16 +1,19 @@
 // A diagram with its tools, and beside it the same as an outline.
 
+import { countsText } from './diagram/badges.mjs';
 import { DiagramCanvas } from './diagram/canvas.mjs';
 import { planeOf } from './diagram/layout.mjs';
 import { outlineOf } from './diagram/walking.mjs';
 import { extentOf, spokenName } from './diagram/scene.mjs';
-import { h } from './element.mjs';
+import { h, remembering } from './element.mjs';
 import { counted, total, totalOf } from './figures.mjs';
 import { button, nothing } from './parts.mjs';
 import { t } from './text.mjs';
 
 const canvases = new WeakMap();
 const outlines = new WeakMap();
+
+const canvasAt = event => canvases.get(event.currentTarget.closest('.drawing').querySelector('.canvas'));
 
 function outline(model) {
     if (!outlines.has(model)) outlines.set(model, outlineOf(model));
@@ -25,18 +28,17 @@ function tool(name, sign, use) {
             class: 'tool',
             'aria-label': t(name),
             title: t(name),
-            onclick: event => use(canvases.get(event.currentTarget.closest('.drawing').querySelector('.canvas'))),
+            onclick: event => use(canvasAt(event)),
         },
         sign,
     );
 }
 
 /** The sub-processes that were gone into, each a way back. */
-function planePath(console) {
-    const path = console.local.planes ?? [];
+function planePath(console, { name = '' }) {
+    const path = console.local[`planes ${name}`] ?? [];
     if (path.length === 0) return undefined;
-    const back = depth => event =>
-        canvases.get(event.target.closest('.drawing').querySelector('.canvas')).leave(depth);
+    const back = depth => event => canvasAt(event).leave(depth);
     return h(
         'nav',
         { class: 'planes', 'aria-label': t('diagram.path') },
@@ -50,7 +52,7 @@ function planePath(console) {
     );
 }
 
-function canvas(console, { model, process, activity, chosen, choose }) {
+function canvas(console, { model, process, activity, chosen, choose, name = '' }) {
     return h('svg', {
         key: 'canvas',
         class: 'canvas',
@@ -61,14 +63,15 @@ function canvas(console, { model, process, activity, chosen, choose }) {
         mount: node =>
             canvases.set(
                 node,
-                new DiagramCanvas(node, {
+                new DiagramCanvas(node, node.nextElementSibling, {
                     choose,
                     // The page is being drawn just now.
-                    planeChanged: planes => queueMicrotask(() => console.change({ planes })),
+                    planeChanged: planes => queueMicrotask(() => console.change({ [`planes ${name}`]: planes })),
                 }),
             ),
         changed: node => {
             const view = canvases.get(node);
+            view.listener.choose = choose;
             if (view.model !== model) view.show(model, process);
             if (view.activity !== activity) view.follow(activity);
             if (view.chosen !== chosen) view.choose(chosen);
@@ -84,48 +87,55 @@ const countKinds = [
 
 function counts(activity, id) {
     const found = activity.elements.get(id);
-    return countKinds
+    const numbers = countKinds
         .filter(([name]) => found?.[name] > 0)
         .map(([name, kind, sign]) => {
             const page = totalOf(found, name);
             return h('span', { class: kind, title: counted(`diagram.${name}`, page) }, sign, total(page));
         });
+    return [numbers, found?.note && h('span', { class: 'count' }, found.note)];
 }
 
-function outlineItems(items, { activity, chosen, choose }) {
-    return h(
-        'ul',
-        null,
-        items.map(({ element, children }) =>
-            h(
-                'li',
-                { key: element.id },
-                h(
-                    'button',
-                    {
-                        type: 'button',
-                        class: 'outline-item',
-                        'aria-pressed': String(chosen === element.id),
-                        title: spokenName(element),
-                        onclick: () => choose(chosen === element.id ? undefined : element.id),
-                    },
-                    h('span', { class: 'name' }, element.name ?? t(`element.${element.type}`)),
-                    counts(activity, element.id),
-                ),
-                children.length > 0 && outlineItems(children, { activity, chosen, choose }),
-            ),
-        ),
+const remembered = remembering();
+
+/** It outlasts the description of its page, so it asks its diagram what choosing does. */
+const outlineItem = (element, activity, isChosen) =>
+    h(
+        'button',
+        {
+            type: 'button',
+            class: 'outline-item',
+            'aria-pressed': String(isChosen),
+            title: spokenName(element),
+            onclick: event => canvasAt(event).listener.choose(isChosen ? undefined : element.id),
+        },
+        h('span', { class: 'name' }, element.name ?? t(`element.${element.type}`)),
+        counts(activity, element.id),
     );
+
+function outlineItems(items, { activity, chosen }) {
+    const line = ({ element, children }) => {
+        const isChosen = chosen === element.id;
+        const text = `${isChosen} ${countsText(activity.elements.get(element.id))}`;
+        return h(
+            'li',
+            { key: element.id },
+            remembered(element, text, () => outlineItem(element, activity, isChosen)),
+            children.length > 0 && outlineItems(children, { activity, chosen }),
+        );
+    };
+    return h('ul', null, items.map(line));
 }
 
 /**
  * @param {import('./console.mjs').Console} console
  * @param {{model?: object, process: string, problem?: string, activity: {elements: Map, flows: Set}, chosen?: string,
- *     choose: (id?: string) => void}} drawing
+ *     choose: (id?: string) => void, name?: string}} drawing `name` tells it from another on the same page
  */
 export function drawing(console, drawing) {
     const { model, problem } = drawing;
     if (!model) return nothing(problem ? t('diagram.unreadable', { detail: problem }) : t('diagram.none'));
+    const label = key => [t(key), drawing.name].filter(Boolean).join(': ');
     const all = outline(model);
     const own = all.find(({ element }) => element.id === drawing.process);
     const extent = extentOf(planeOf(model, drawing.process));
@@ -133,11 +143,17 @@ export function drawing(console, drawing) {
         'section',
         {
             class: 'drawing',
-            key: 'drawing',
-            'aria-label': t('diagram.section'),
+            key: `drawing ${drawing.name}`,
+            'aria-label': label('diagram.section'),
             style: { '--ratio': String(Math.max(0.5, extent.width / extent.height)) },
         },
-        h('div', { class: 'sheet' }, planePath(console), canvas(console, drawing)),
+        h(
+            'div',
+            { class: 'sheet' },
+            planePath(console, drawing),
+            canvas(console, drawing),
+            h('svg', { key: 'above', class: 'over-canvas', 'aria-hidden': 'true', isOpaque: true }),
+        ),
         h(
             'div',
             { class: 'tools', role: 'group', 'aria-label': t('diagram.tools') },
@@ -147,7 +163,7 @@ export function drawing(console, drawing) {
         ),
         h(
             'nav',
-            { class: 'outline-list', 'aria-label': t('diagram.outline') },
+            { class: 'outline-list', 'aria-label': label('diagram.outline') },
             outlineItems(own?.children ?? all, drawing),
         ),
     );

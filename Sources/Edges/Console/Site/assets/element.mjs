@@ -20,6 +20,18 @@ function flattened(children, into = []) {
     return into;
 }
 
+/**
+ * Makes a function that gives the same description of a thing for as long as a text says that it is the same: the
+ * renderer does not look into what it has seen before.
+ */
+export function remembering() {
+    const known = new WeakMap();
+    return (thing, text, describe) => {
+        if (known.get(thing)?.text !== text) known.set(thing, { text, description: describe() });
+        return known.get(thing).description;
+    };
+}
+
 const escapes = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
 const escaped = text => String(text).replace(/[&<>"]/g, character => escapes[character]);
 

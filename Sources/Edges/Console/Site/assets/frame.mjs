@@ -1,10 +1,13 @@
 // What stands around every page: the way to the others, the state of the cluster, notices and dialogs.
 
+import { shownCluster } from './api.mjs';
+import { clusterState, clusterTag, colourOf, linkToCluster, otherNodes, shownName } from './clusters.mjs';
 import { h } from './element.mjs';
 import { shortTime } from './figures.mjs';
 import { account } from './login.mjs';
 import { loadingProblemText, problemText } from './notices.mjs';
-import { navigation } from './pages.mjs';
+import { entryOf, navigation, pages } from './pages.mjs';
+import { heading, nothing } from './parts.mjs';
 import { linkTo } from './route.mjs';
 import { languages, languageTag, t } from './text.mjs';
 
@@ -12,18 +15,9 @@ import { languages, languageTag, t } from './text.mjs';
 const icon = new URL('icon.svg', import.meta.url).href;
 const languageNames = { en: 'English', de: 'Deutsch' };
 
-/** How the cluster is, in one word: sound, degraded, or gone. */
-function clusterState({ data, error }) {
-    if (error) return 'gone';
-    if (!data) return 'asked';
-    return data.notReadyReason || data.state !== 'sound' || data.groups.some(group => !group.isHealthy)
-        ? 'degraded'
-        : 'sound';
-}
-
 function clusterLight(status) {
     // Not every reader may see it.
-    if (status.error?.status === 403) return h('span', { class: 'spacer' });
+    if (status.at && !status.data && !status.error) return h('span', { class: 'spacer' });
     const state = clusterState(status);
     return h(
         'a',
@@ -55,26 +49,44 @@ function searchField(console) {
     );
 }
 
+function whichCluster(console, colour) {
+    const name = shownName(console);
+    return h(
+        'p',
+        { class: 'which-cluster' },
+        name && clusterTag(name, colour),
+        shownCluster() && h('a', { href: linkToCluster(undefined, '#/fleet') }, t('fleet.back')),
+    );
+}
+
+/** On a narrow screen the menu is one row: it moves to the page that was opened, and is then left to the reader. */
+function showCurrent(node) {
+    const current = node.querySelector('[aria-current]');
+    if (!current || node.dataset.shown === current.hash) return;
+    node.dataset.shown = current.hash;
+    node.scrollLeft = current.offsetLeft - (node.clientWidth - current.offsetWidth) / 2;
+}
+
 function menu(console) {
-    const current = console.route.page;
+    const raised = console.status.data?.alarms.items.filter(alarm => alarm.state === 'raised').length;
+    const entry = page =>
+        (pages[page].isFor?.(console) ?? true) &&
+        h(
+            'a',
+            { key: page, href: `#/${page}`, 'aria-current': entryOf(console.route.page) === page && 'page' },
+            t(`page.${page || 'overview'}`),
+            page === 'alarms' && raised > 0 && [' ', h('span', { class: 'count is-bad' }, raised)],
+        );
     return h(
         'nav',
-        { class: 'menu', 'aria-label': t('menu') },
-        navigation.map(([page, isIn]) =>
-            h(
-                'a',
-                {
-                    href: `#/${page}`,
-                    'aria-current': isIn(current) ? 'page' : undefined,
-                },
-                t(`page.${page || 'overview'}`),
-            ),
-        ),
+        { class: 'menu', 'aria-label': t('menu'), changed: showCurrent },
+        navigation.map(section => h('div', null, section.map(entry))),
     );
 }
 
 /** Says when what is shown is not of now. */
-function freshness({ state, now }) {
+function freshness(console) {
+    const { state, now } = console;
     if (!state.error && !state.isStale) return undefined;
     const since = state.at
         ? t('stale.as-of', { time: shortTime(state.at, now) })
@@ -84,6 +96,8 @@ function freshness({ state, now }) {
         { class: 'banner', role: 'status', key: 'freshness' },
         since && [h('strong', null, since), ' '],
         state.error ? loadingProblemText(state.error) : t('stale.no-majority'),
+        state.error?.status === 0 &&
+            otherNodes(console).map(origin => [' ', h('a', { href: `${origin}/${location.hash}` }, origin)]),
     );
 }
 
@@ -131,7 +145,7 @@ function languageChoice(console) {
 }
 
 /** What `view` describes, or why it cannot: the rest of the page goes on. */
-function described(view, console) {
+export function described(view, console) {
     try {
         return view(console);
     } catch (error) {
@@ -139,10 +153,14 @@ function described(view, console) {
     }
 }
 
+const refusal = () => [heading({ title: t('page.refused') }), nothing(t('problem.403'))];
+
 /** Everything. */
 export function frame(console) {
     const { page, state } = console;
-    const isReady = !page.load || state.data !== undefined;
+    const isRefused = console.about && !console.isAllowed;
+    const isReady = isRefused || (!page.load && !page.title) || state.data !== undefined;
+    const colour = colourOf(console.colour, console.about);
     return [
         h(
             'a',
@@ -159,13 +177,14 @@ export function frame(console) {
         ),
         h(
             'header',
-            { class: 'side', key: 'side' },
+            { class: 'side', key: 'side', 'data-colour': colour },
             h(
                 'a',
                 { class: 'brand', href: '#/' },
                 h('img', { src: icon, alt: '', width: 26, height: 26 }),
                 'Thalweg',
             ),
+            whichCluster(console, colour),
             searchField(console),
             menu(console),
             clusterLight(console.status),
@@ -174,13 +193,13 @@ export function frame(console) {
         ),
         h(
             'main',
-            { id: 'content', key: 'content', tabindex: -1 },
+            { id: 'content', key: 'content', tabindex: -1, 'data-colour': colour },
             freshness(console),
             isReady
                 ? h(
                       'div',
                       { class: 'page', key: `${console.route.page} ${console.route.key}` },
-                      described(page.view, console),
+                      described(isRefused ? refusal : page.view, console),
                   )
                 : !state.error && h('p', { class: 'loading', key: 'loading' }, t('loading')),
         ),

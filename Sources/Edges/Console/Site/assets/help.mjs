@@ -4,6 +4,22 @@ import { h } from './element.mjs';
 import { dialog } from './parts.mjs';
 import { t } from './text.mjs';
 
+/** After `g`: pages by letter. */
+export const placeKeys = {
+    o: '',
+    p: 'processes',
+    i: 'instances',
+    n: 'incidents',
+    t: 'tasks',
+    b: 'operations',
+    c: 'cluster',
+    j: 'jobs',
+    m: 'messages',
+    a: 'alarms',
+    f: 'fleet',
+    u: 'accounts',
+};
+
 const groups = [
     [
         'help.everywhere',
@@ -15,18 +31,7 @@ const groups = [
             [['Esc'], 'help.close'],
         ],
     ],
-    [
-        'help.go',
-        [
-            [['g', 'o'], 'page.overview'],
-            [['g', 'p'], 'page.processes'],
-            [['g', 'i'], 'page.instances'],
-            [['g', 'n'], 'page.incidents'],
-            [['g', 't'], 'page.tasks'],
-            [['g', 'b'], 'page.operations'],
-            [['g', 'c'], 'page.cluster'],
-        ],
-    ],
+    ['help.go', Object.entries(placeKeys).map(([key, page]) => [['g', key], `page.${page || 'overview'}`])],
     [
         'help.diagram',
         [

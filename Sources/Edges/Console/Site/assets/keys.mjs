@@ -1,17 +1,6 @@
 // Keys that work on every page.
 
-import { helpDialog } from './help.mjs';
-
-/** After `g`: pages by letter. */
-export const placeKeys = {
-    o: '',
-    p: 'processes',
-    i: 'instances',
-    n: 'incidents',
-    t: 'tasks',
-    b: 'operations',
-    c: 'cluster',
-};
+import { helpDialog, placeKeys } from './help.mjs';
 
 const isTyping = target => target.matches?.('input, textarea, select, [contenteditable]');
 

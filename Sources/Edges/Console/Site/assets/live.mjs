@@ -1,4 +1,4 @@
-// Keeps what a page shows up to date. Today it asks again and again; whoever uses it need not know.
+// Keeps what a page shows up to date: it loads when it is told of a change, and otherwise from time to time.
 
 import { Reader } from './api.mjs';
 
@@ -6,26 +6,34 @@ const pause = 1_000;
 const longestPause = 10_000;
 /** How much longer a pause is than the load before it: what costs the node much is asked for less often. */
 const restAfterLoad = 3;
+/** The same when something is known to have changed. */
+const restBeforeNews = 1;
 
 /**
  * Loads what a page shows, and again whenever it may have changed, as long as the page can be seen.
  * @param {(reader: Reader) => Promise<*>} load
  * @param {(state: {data?: *, at?: number, error?: Error, isStale: boolean}) => void} changed
  * @param {object} [options]
- * @param {number | ((data: *) => number)} [options.every] milliseconds between two loads
+ * @param {number | ((data: *) => number)} [options.every] milliseconds between two loads without news
+ * @param {number} [options.pace] the least milliseconds between two loads, however many news there are
  * @param {object} [options.state] what is known already
- * @returns {{refresh: () => void, stop: () => void}}
+ * @returns {{refresh: () => void, hurry: () => void, stop: () => void}} `refresh` loads at once, `hurry` tells of news
  */
-export function watch(load, changed, { every = pause, state = { isStale: false } } = {}) {
+export function watch(load, changed, { every = pause, pace = pause, state = { isStale: false } } = {}) {
     let failures = 0;
     let timer;
     let controller;
+    let hasNews = false;
+    /** When the last load began and ended; nothing during one. */
+    let last;
 
     async function cycle() {
         clearTimeout(timer);
         controller?.abort();
         const current = new AbortController();
         controller = current;
+        hasNews = false;
+        last = undefined;
         const begin = performance.now();
         const reader = new Reader(current.signal);
         try {
@@ -46,14 +54,22 @@ export function watch(load, changed, { every = pause, state = { isStale: false }
             // Whatever went wrong with these news, the next may be well.
             reportError(error);
         }
-        schedule(current, performance.now() - begin);
+        if (controller !== current) return;
+        last = { begin, end: performance.now() };
+        schedule();
     }
 
-    function schedule(current, length) {
+    function schedule() {
+        clearTimeout(timer);
+        if (document.hidden || !last) return;
+        const length = last.end - last.begin;
         const usual = typeof every === 'function' ? every(state.data) : every;
-        const wait = failures > 0 ? Math.min(longestPause, usual * 2 ** failures) : usual - length;
-        if (document.hidden || controller !== current) return;
-        timer = setTimeout(cycle, Math.max(wait, length * restAfterLoad));
+        let wait = Math.max(usual - length, length * restAfterLoad);
+        // Who has waited in vain has not kept the node busy.
+        if (failures > 0) wait = Math.min(longestPause, pause * 2 ** (failures - 1));
+        else if (state.isStale) wait = pause;
+        if (hasNews) wait = Math.min(wait, Math.max(pace - length, length * restBeforeNews));
+        timer = setTimeout(cycle, last.end + wait - performance.now());
     }
 
     const seen = () => {
@@ -64,11 +80,15 @@ export function watch(load, changed, { every = pause, state = { isStale: false }
     cycle();
     return {
         refresh: cycle,
+        hurry() {
+            hasNews = true;
+            schedule();
+        },
         stop() {
             document.removeEventListener('visibilitychange', seen);
             clearTimeout(timer);
             controller.abort();
-            controller = undefined;
+            controller = last = undefined;
         },
     };
 }

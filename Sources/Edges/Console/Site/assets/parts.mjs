@@ -1,5 +1,6 @@
 // What several pages are made of.
 
+import { clusterTag, colourOf, shownName } from './clusters.mjs';
 import { h } from './element.mjs';
 import { dateTime, distance } from './figures.mjs';
 import { hasText, t } from './text.mjs';
@@ -38,6 +39,15 @@ const kinds = {
     RESOLVED: 'done',
     healthy: 'done',
     degraded: 'bad',
+    critical: 'bad',
+    warning: 'held',
+    info: 'active',
+    up: 'done',
+    crashed: 'bad',
+    silent: 'bad',
+    unreachable: 'held',
+    SUCCESS: 'done',
+    FAIL: 'bad',
 };
 
 /** A state as a small sign: never by colour alone. */
@@ -75,7 +85,8 @@ export function table({ title, columns, items, key, empty }) {
     if (items.length === 0) return nothing(empty ?? t('none'));
     return h(
         'div',
-        { class: 'table-frame' },
+        // One that is too wide is scrolled by keys, too.
+        { class: 'table-frame', tabindex: 0, role: 'group', 'aria-label': title },
         h(
             'table',
             null,
@@ -192,7 +203,13 @@ export function dialog(console, { title, body, confirm, kind = 'primary', isRead
         h(
             'form',
             { onsubmit: submitted },
-            h('h2', { id: 'dialog-title' }, title),
+            h(
+                'div',
+                { class: 'dialog-head' },
+                h('h2', { id: 'dialog-title' }, title),
+                // Nothing is done to a cluster that was taken for another.
+                !isPlain && console.about && clusterTag(shownName(console), colourOf(console.colour, console.about)),
+            ),
             body,
             console.question.problem && h('p', { class: 'problem', role: 'alert' }, console.question.problem),
             h(

@@ -1,7 +1,8 @@
 // Counts at the corners of elements: how many are there, and how many wait for an operator.
 
-import { h } from '../element.mjs';
+import { h, remembering } from '../element.mjs';
 import { shortCount } from '../figures.mjs';
+import { languageTag } from '../text.mjs';
 import { widthOf } from './lettering.mjs';
 
 const kinds = [
@@ -22,21 +23,29 @@ function badge(className, text, x, y) {
     };
 }
 
-/** The badges of all elements of a plane, beginning at their lower left corner. */
-export function badges(plane, activity) {
-    const drawn = [];
-    for (const [id, counts] of activity.elements) {
-        const shape = plane.shapes.get(id);
-        if (!shape) continue;
-        let x = shape.x - 9;
-        for (const [name, className, sign] of kinds) {
-            if (!(counts[name] > 0)) continue;
-            const more = counts.more?.includes(name) ? '+' : '';
-            const text = `${sign}${shortCount(counts[name])}${more}`;
-            const { node, width } = badge(className, text, x, shape.y + shape.height - 11);
-            drawn.push(node);
-            x += width + 2;
-        }
+/** The same for counts that look and sound the same. */
+export const countsText = ({ active, incidents, completed, more, tone, note } = {}) =>
+    `${languageTag()} ${active} ${incidents} ${completed} ${more} ${tone} ${note}`;
+
+/** Counts begin at the lower left corner of an element. */
+function badgesAt(shape, counts) {
+    const drawn = [counts.note && badge('badge-note', counts.note, shape.x + 4, shape.y - 15).node];
+    let x = shape.x - 9;
+    for (const [name, className, sign] of kinds) {
+        if (!(counts[name] > 0)) continue;
+        const text = `${sign}${shortCount(counts[name])}${counts.more?.includes(name) ? '+' : ''}`;
+        const { node, width } = badge(className, text, x, shape.y + shape.height - 11);
+        drawn.push(node);
+        x += width + 2;
     }
-    return drawn;
+    return h('g', { key: shape.element.id }, drawn);
 }
+
+const remembered = remembering();
+
+/** The badges of all elements of a plane. */
+export const badges = (plane, activity) =>
+    [...activity.elements].flatMap(([id, counts]) => {
+        const shape = plane.shapes.get(id);
+        return shape ? [remembered(shape, countsText(counts), () => badgesAt(shape, counts))] : [];
+    });

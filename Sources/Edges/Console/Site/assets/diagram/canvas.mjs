@@ -3,7 +3,7 @@
 import { h } from '../element.mjs';
 import { render } from '../render.mjs';
 import { t } from '../text.mjs';
-import { badges } from './badges.mjs';
+import { badges, countsText } from './badges.mjs';
 import { innerPlane, planeOf, planesOf } from './layout.mjs';
 import { isFlowNode, isSubProcess } from './model.mjs';
 import { overview, pointInOverview } from './overview.mjs';
@@ -19,10 +19,13 @@ const noActivity = { elements: new Map(), flows: new Set() };
 export class DiagramCanvas {
     /**
      * @param {SVGSVGElement} svg
+     * @param {SVGSVGElement} above lies over it, for what changes often
      * @param {{choose: (id?: string) => void, planeChanged: (path: object[]) => void}} listener
      */
-    constructor(svg, listener) {
+    constructor(svg, above, listener) {
         this.svg = svg;
+        this.above = above;
+        above.addEventListener('click', event => this.clicked(event));
         this.listener = listener;
         this.activity = noActivity;
         this.view = { x: 0, y: 0, scale: 1 };
@@ -86,7 +89,8 @@ export class DiagramCanvas {
 
     /**
      * Shows where an instance is, or many are.
-     * @param {{elements: Map<string, object>, flows: Set<string>}} activity counts by element; the flows taken
+     * @param {{elements: Map<string, object>, flows: Set<string>}} activity counts by element, perhaps with a
+     *     `tone` and a `note`; the flows taken
      */
     follow(activity) {
         this.activity = activity;
@@ -108,7 +112,7 @@ export class DiagramCanvas {
     }
 
     update() {
-        this.counts = h('g', { key: 'badges', 'aria-hidden': 'true' }, badges(this.plane, this.activity));
+        this.counts = h('g', { key: 'badges' }, badges(this.plane, this.activity));
         this.paint();
         this.mark();
     }
@@ -123,15 +127,15 @@ export class DiagramCanvas {
                 'has-incident': counts?.incidents > 0,
             };
             const isStop = isFlowNode(this.model.elements.get(id));
-            const spoken = isStop ? spokenCounts(counts) : '';
-            const now = [...Object.values(marks), id === this.focused, id === this.chosen, spoken].join();
+            const now = [...Object.values(marks), id === this.focused, id === this.chosen, countsText(counts)].join();
             if (this.marked.get(id) === now) continue;
             this.marked.set(id, now);
             for (const [name, isSet] of Object.entries(marks)) node.classList.toggle(name, isSet);
+            node.dataset.tone = counts?.tone ?? '';
             if (!isStop) continue;
             node.setAttribute('tabindex', id === this.focused ? 0 : -1);
             node.setAttribute('aria-pressed', id === this.chosen);
-            node.setAttribute('aria-label', spokenName(this.model.elements.get(id)) + spoken);
+            node.setAttribute('aria-label', spokenName(this.model.elements.get(id)) + spokenCounts(counts));
         }
     }
 
@@ -178,9 +182,10 @@ export class DiagramCanvas {
     paint() {
         const { x, y, scale } = this.view;
         const transform = `translate(${x} ${y}) scale(${scale})`;
+        render(this.svg, h('g', { key: 'world', transform }, this.scene));
         render(
-            this.svg,
-            h('g', { key: 'world', transform }, this.scene, this.counts),
+            this.above,
+            h('g', { key: 'world', transform }, this.counts),
             !this.isFitted && overview(this.plane, this.activity, this.view, this.svg.getBoundingClientRect()),
         );
     }
@@ -307,8 +312,8 @@ export class DiagramCanvas {
 
 function spokenCounts(counts) {
     if (!counts) return '';
-    return ['active', 'incidents', 'completed']
+    const numbers = ['active', 'incidents', 'completed']
         .filter(name => counts[name] > 0)
-        .map(name => `, ${t(`diagram.${name}`, { count: counts[name] })}`)
-        .join('');
+        .map(name => t(`diagram.${name}`, { count: counts[name], number: counts[name] }));
+    return [...numbers, counts.note].map(text => (text ? `, ${text}` : '')).join('');
 }

@@ -72,5 +72,15 @@ export function readPlanes(root, model) {
         }
         if (plane.shapes.size > 0) planes.push(plane);
     }
-    return planes;
+    return withoutGaps(planes, model);
+}
+
+/** A plane that lacks one of its steps would hide the instances that are there: it is laid out anew. */
+function withoutGaps(planes, model) {
+    const isStep = element => ['event', 'activity', 'gateway'].includes(element.family);
+    const isMissing = element => isStep(element) && !planes.some(plane => plane.shapes.has(element.id));
+    const scopes = new Set([...model.elements.values()].filter(isMissing).map(element => element.parent));
+    const hasGap = plane =>
+        [...plane.shapes.values()].some(({ element }) => isStep(element) && scopes.has(element.parent));
+    return planes.filter(plane => !hasGap(plane));
 }

@@ -103,6 +103,17 @@ const facts = {
     artifact: node => ({ text: node.child('text')?.text, category: node.get('categoryValueRef') }),
 };
 
+/** Tells whether two versions of an element say the same, apart from the elements inside and the flows around it. */
+function fingerprintOf(node) {
+    const isOwn = child => !families.has(child.name) && !['incoming', 'outgoing', 'laneSet'].includes(child.name);
+    const attributes = [...node.attributes].filter(([name]) => name !== 'id').sort();
+    const inside = node.children.filter(isOwn).map(fingerprintOf);
+    const text = JSON.stringify([node.name, attributes, node.text.trim(), inside]);
+    let hash = 0x811c9dc5;
+    for (let index = 0; index < text.length; index += 1) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
+    return hash;
+}
+
 /** Goes through a document and notes its elements, with the scope that each belongs to. */
 class Reader {
     elements = new Map();
@@ -136,6 +147,7 @@ class Reader {
             documentation: trimmed(node.child('documentation')?.text),
             parent: parent?.id,
             children: [],
+            fingerprint: fingerprintOf(node),
             ...facts[family]?.(node),
         };
         this.elements.set(id, element);

@@ -96,7 +96,7 @@ export function commonElements(source, target, processID) {
 
 /** Has an instance go on by another version of its process. */
 export async function askToMigrate(console, instance, model) {
-    const { processDefinitionId: id, processDefinitionKey: current } = instance;
+    const { processDefinitionId: id, processDefinitionKey: current, tenantId } = instance;
     const values = { versions: [] };
     const choose = async key => {
         // What was said of another version holds no more.
@@ -124,7 +124,7 @@ export async function askToMigrate(console, instance, model) {
     console.ask(changeDialog({ title: t('change.migrate'), confirm: t('change.confirm'), model, choices }), values);
     const { question } = console;
     try {
-        const body = { filter: { processDefinitionId: id }, sort: [{ field: 'version', order: 'DESC' }] };
+        const body = { filter: { processDefinitionId: id, tenantId }, sort: [{ field: 'version', order: 'DESC' }] };
         const found = await query('/v2/process-definitions/search', { body });
         values.versions = found.items.filter(item => item.processDefinitionKey !== current);
         if (values.versions.length > 0) await choose(values.versions[0].processDefinitionKey);

@@ -1,86 +1,31 @@
 // The nodes, who leads, who lags, and what an administrator can do about it.
 
 import { command } from '../api.mjs';
+import { clusterState } from '../clusters.mjs';
 import { h } from '../element.mjs';
-import { count, duration } from '../figures.mjs';
-import { button, card, dialog, facts, heading, moment, nothing, stateSign, table } from '../parts.mjs';
+import { bytes, count, duration } from '../figures.mjs';
+import { tabs } from '../lists.mjs';
+import { parseMetrics } from '../metrics.mjs';
+import { button, card, columns, facts, heading, moment, nothing, stateSign, table } from '../parts.mjs';
+import { seesCluster, steersCluster } from '../rights.mjs';
 import { t } from '../text.mjs';
+import { nodes } from './nodes.mjs';
+import { backupsPart, logPart, placementPart } from './upkeep.mjs';
 
-async function load(reader) {
-    const [status, members, quarantine] = await Promise.all([
-        reader.get('/thalweg/v1/cluster/status'),
-        reader.get('/thalweg/v1/cluster/members'),
-        reader.get('/thalweg/v1/quarantine'),
-    ]);
-    return { status, members: members.items, quarantine: quarantine.items };
+/** The part that the address names, if it is for this reader. */
+function partOf(console) {
+    const part = parts[console.route.key];
+    return part && (part.isFor?.(console) ?? true) ? part : parts.state;
 }
 
-const lagOf = member => Math.max(0, ...member.lag.map(group => group.entries));
+const load = (reader, console) => partOf(console).load(reader, console);
 
-const transferDialog = member => console =>
-    dialog(console, {
-        title: t('cluster.transfer-title', { node: member.nodeId }),
-        confirm: t('cluster.transfer'),
-        body: h('p', null, t('cluster.transfer-question', { node: member.nodeId })),
-        onconfirm: () =>
-            console.act(
-                () => command('POST', '/thalweg/v1/cluster/transfer-leadership', { nodeId: member.nodeId }),
-                t('cluster.transferred', { node: member.nodeId }),
-            ),
-    });
-
-function nodes(console) {
-    const { status, members } = console.data;
-    const groups = status.groups.length;
-    return card(
-        t('cluster.nodes'),
-        table({
-            title: t('cluster.nodes'),
-            items: members,
-            key: member => member.nodeId,
-            columns: [
-                {
-                    title: t('column.state'),
-                    kind: 'narrow',
-                    cell: member => stateSign(member.isConnected ? 'healthy' : 'degraded', 'node'),
-                },
-                {
-                    title: t('column.node'),
-                    cell: member => [
-                        h('strong', null, member.nodeId),
-                        member.nodeId === status.nodeId && h('small', null, ` ${t('cluster.this')}`),
-                    ],
-                },
-                {
-                    title: t('column.address'),
-                    cell: member => (member.address ? h('code', null, member.address) : '–'),
-                },
-                { title: t('column.role'), cell: member => t(`role.${member.role}`) },
-                {
-                    title: t('column.leads'),
-                    cell: member => member.leads.map(group => t('cluster.group', { group })).join(', ') || '–',
-                },
-                { title: t('column.lag'), kind: 'number', cell: member => count(lagOf(member)) },
-                {
-                    title: t('column.clock'),
-                    kind: 'number',
-                    cell: member =>
-                        member.clockOffsetMilliseconds === null ? '–' : `${count(member.clockOffsetMilliseconds)} ms`,
-                },
-                {
-                    title: t('column.actions'),
-                    isUnseen: true,
-                    kind: 'number',
-                    cell: member =>
-                        members.length > 1 &&
-                        member.role === 'voter' &&
-                        member.leads.length < groups &&
-                        member.isConnected &&
-                        button(t('cluster.transfer'), () => console.ask(transferDialog(member))),
-                },
-            ],
-        }),
+async function loadState(reader) {
+    const paths = ['cluster/status', 'cluster/members', 'quarantine', 'nodes'].map(path => `/thalweg/v1/${path}`);
+    const [status, members, quarantine, seen, metrics] = await Promise.all(
+        [...paths, '/metrics'].map(path => reader.get(path)),
     );
+    return { status, members: members.items, quarantine: quarantine.items, seen, metrics: parseMetrics(metrics) };
 }
 
 function groups({ status }) {
@@ -147,36 +92,64 @@ function quarantined(console) {
                     title: t('column.actions'),
                     isUnseen: true,
                     kind: 'number',
-                    cell: item => button(t('quarantine.lift'), lift(item)),
+                    cell: item => steersCluster(console) && button(t('quarantine.lift'), lift(item)),
                 },
             ],
         }),
     );
 }
 
-function view(console) {
+function answering({ data: { status, metrics }, now }) {
+    const shown = (name, text) => metrics(name).map(({ value }) => text(value))[0];
+    const date = seconds => moment(new Date(seconds * 1_000).toISOString(), now);
+    const level = { level: status.featureLevel, supported: status.supportedFeatureLevel };
+    return card(
+        t('cluster.answering'),
+        facts([
+            [t('column.node'), status.nodeId],
+            [t('cluster.disk'), shown('thalweg_disk_available_bytes', bytes)],
+            [t('cluster.memory'), shown('process_resident_memory_bytes', bytes)],
+            [t('cluster.certificates'), shown('thalweg_certificate_expiry_timestamp_seconds', date)],
+            [t('column.started'), shown('process_start_time_seconds', date)],
+            [t('cluster.level'), t('cluster.level-of', level)],
+            [t('cluster.held-back'), status.heldBackBy.join(', ')],
+        ]),
+    );
+}
+
+function stateView(console) {
     const { status } = console.data;
     const reasons = [status.notReadyReason, status.lagReason, status.stateReason].filter(Boolean);
     return [
-        heading({ title: t('page.cluster'), below: reasons.length === 0 && t('cluster.well') }),
         reasons.map(reason => h('p', { class: 'problem', key: reason }, reason)),
         nodes(console),
         groups(console.data),
-        quarantined(console),
-        card(
-            t('cluster.answering'),
-            facts([
-                [t('column.node'), status.nodeId],
-                [t('cluster.id'), h('code', null, status.clusterId)],
-                [t('cluster.version'), status.version],
-                [
-                    t('cluster.level'),
-                    t('cluster.level-of', { level: status.featureLevel, supported: status.supportedFeatureLevel }),
-                ],
-                [t('cluster.held-back'), status.heldBackBy.join(', ')],
-            ]),
-        ),
+        columns([quarantined(console)], [answering(console)]),
     ];
 }
 
-export const clusterPage = { title: () => t('page.cluster'), load, view };
+const parts = Object.assign(Object.create(null), {
+    state: { load: loadState, view: stateView },
+    placement: placementPart,
+    backups: backupsPart,
+    log: logPart,
+});
+
+function view(console) {
+    const shown = Object.keys(parts).filter(key => parts[key].isFor?.(console) ?? true);
+    return [
+        heading({ title: t('page.cluster'), below: t(`cluster.${clusterState(console.status)}`) }),
+        tabs(
+            console.route,
+            shown.map(key => [key, t(`tab.${key}`)]),
+        ),
+        partOf(console).view(console),
+    ];
+}
+
+export const clusterPage = {
+    title: () => t('page.cluster'),
+    isFor: seesCluster,
+    load,
+    view,
+};

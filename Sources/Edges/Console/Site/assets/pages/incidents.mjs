@@ -3,6 +3,7 @@
 import { h } from '../element.mjs';
 import { count, counted, total } from '../figures.mjs';
 import { advice, button, choice, heading, moment, nothing, table, word } from '../parts.mjs';
+import { mayForMany, mayOnInstances, seesInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { askForMany } from './bulk.mjs';
@@ -62,11 +63,12 @@ function causeHead(console, cause) {
             ),
             h('p', { class: 'advice' }, advice(first)),
         ),
-        button(
-            total(size) === '1' ? t('incidents.resolve') : t('incidents.resolve-all', { number: total(size) }),
-            () => askForMany(console, 'resolve', affected(cause)),
-            { kind: 'primary' },
-        ),
+        mayForMany(console, 'resolve', first.processDefinitionId) &&
+            button(
+                total(size) === '1' ? t('incidents.resolve') : t('incidents.resolve-all', { number: total(size) }),
+                () => askForMany(console, 'resolve', affected(cause)),
+                { kind: 'primary' },
+            ),
     );
 }
 
@@ -89,7 +91,9 @@ function causeInstances(console, { incidents, size }) {
                     title: t('column.actions'),
                     isUnseen: true,
                     kind: 'number',
-                    cell: incident => button(t('incidents.resolve'), () => resolveIncident(console, incident)),
+                    cell: incident =>
+                        mayOnInstances(console, 'UPDATE', incident.processDefinitionId) &&
+                        button(t('incidents.resolve'), () => resolveIncident(console, incident)),
                 },
             ],
         }),
@@ -167,4 +171,12 @@ function view(console) {
     ];
 }
 
-export const incidentsPage = { title: () => t('page.incidents'), load, view, every: 2_000 };
+export const incidentsPage = {
+    title: () => t('page.incidents'),
+    isFor: seesInstances,
+    load,
+    view,
+    every: 2_000,
+    pace: 500,
+    news: ({ route }) => Object.entries({ kind: 'incident', process: route.query.process }),
+};

@@ -3,6 +3,7 @@
 import { h } from '../element.mjs';
 import { count, duration, total } from '../figures.mjs';
 import { advice, button, card, moment, nothing, stateSign, table, word } from '../parts.mjs';
+import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { resolveIncident } from './resolution.mjs';
@@ -31,7 +32,8 @@ export function incidents(console, data) {
                         h('span', { class: 'message' }, incident.errorMessage),
                         h('small', null, moment(incident.creationTime, console.now), ' · ', advice(incident)),
                     ),
-                    button(t('incidents.resolve'), () => resolveIncident(console, incident), { kind: 'primary' }),
+                    mayOnInstances(console, 'UPDATE', incident.processDefinitionId) &&
+                        button(t('incidents.resolve'), () => resolveIncident(console, incident), { kind: 'primary' }),
                 ),
             ),
         ),
@@ -150,6 +152,27 @@ export function calls({ now }, { called }) {
     );
 }
 
+/** From when to when an element ran, within the time of all that are listed. */
+function span(item, items, now) {
+    const end = one => (one.endDate ? Date.parse(one.endDate) : now);
+    const first = Date.parse(items.at(-1).startDate);
+    const whole = Math.max(1, Math.max(...items.map(end)) - first);
+    const part = length => `${((100 * length) / whole).toFixed(1)}%`;
+    const begin = Date.parse(item.startDate);
+    const style = { '--begin': part(begin - first), '--length': part(end(item) - begin) };
+    return h('span', { class: `span${item.endDate ? '' : ' is-active'}`, style, 'aria-hidden': 'true' });
+}
+
+/** The sub-processes around an element, the outermost first. */
+function scopesOf({ model }, id) {
+    const names = [];
+    for (let scope = model?.elements.get(model.elements.get(id)?.parent); scope?.parent; ) {
+        names.unshift(scope.name ?? scope.id);
+        scope = model.elements.get(scope.parent);
+    }
+    return names.length > 0 && h('small', null, `${names.join(' › ')} › `);
+}
+
 /** What happened, the newest first. */
 export function elements({ now }, { history, drawn }) {
     if (history.items.length === 0) return card(t('history.title'), nothing(t('history.none')));
@@ -166,7 +189,14 @@ export function elements({ now }, { history, drawn }) {
                     kind: 'narrow',
                     cell: item => stateSign(item.hasIncident ? 'INCIDENT' : item.state),
                 },
-                { title: t('column.element'), cell: item => item.elementName ?? nameOf({ drawn }, item.elementId) },
+                {
+                    title: t('column.element'),
+                    cell: item => [
+                        scopesOf(drawn, item.elementId),
+                        item.elementName ?? nameOf({ drawn }, item.elementId),
+                        span(item, history.items, now),
+                    ],
+                },
                 { title: t('column.began'), cell: item => moment(item.startDate, now) },
                 { title: t('column.lasted'), kind: 'number', cell: item => lasted(item) },
             ],

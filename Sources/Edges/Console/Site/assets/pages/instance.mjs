@@ -4,12 +4,17 @@ import { command } from '../api.mjs';
 import { drawing } from '../drawing.mjs';
 import { h } from '../element.mjs';
 import { dateTime, duration } from '../figures.mjs';
+import { formButton } from '../forms.mjs';
 import { modelOf } from '../models.mjs';
-import { button, columns, dialog, heading, moment, nothing, stateSign } from '../parts.mjs';
+import { button, card, columns, dialog, heading, moment, nothing, stateSign } from '../parts.mjs';
+import { may, mayForMany, mayOnInstances, seesInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
+import { auditTable } from './audit.mjs';
 import { askToMigrate, askToModify } from './changes.mjs';
 import { calls, elements, incidents, jobs, waits } from './instance-parts.mjs';
+import { arrived } from './messages.mjs';
+import { loadTree, tree } from './tree.mjs';
 import { variables } from './variables.mjs';
 
 const shown = 50;
@@ -25,9 +30,21 @@ async function loadWaits(reader, filter) {
     return { messages, signals, timers, tasks };
 }
 
-async function load(reader, { route: { key, query } }) {
-    const path = `/v2/process-instances/${encodeURIComponent(key)}`;
-    const instance = await reader.find(path);
+/** An instance on its diagram. */
+async function loadDrawing(reader, instance) {
+    const path = `/v2/process-instances/${instance.processInstanceKey}`;
+    const [drawn, statistics, flows] = await Promise.all([
+        modelOf(reader, instance.processDefinitionKey),
+        reader.get(`${path}/statistics/element-instances`),
+        reader.get(`${path}/sequence-flows`),
+    ]);
+    const elements = new Map(statistics.items.map(item => [item.elementId, item]));
+    return { instance, drawn, activity: { elements, flows: new Set(flows.items.map(item => item.sequenceFlowId)) } };
+}
+
+async function load(reader, console) {
+    const { key, query } = console.route;
+    const instance = await reader.find(`/v2/process-instances/${encodeURIComponent(key)}`);
     if (!instance) return {};
     const inside = { processInstanceKey: key };
     const chosen = query.element ? { ...inside, elementId: query.element } : inside;
@@ -40,10 +57,9 @@ async function load(reader, { route: { key, query } }) {
         const callers = history.items.map(item => item.elementInstanceKey);
         calledFrom.parentElementInstanceKey = { $in: callers.length > 0 ? callers : ['0'] };
     }
-    const [drawn, statistics, flows, incidents, jobs, variables, called, waits] = await Promise.all([
-        modelOf(reader, instance.processDefinitionKey),
-        reader.get(`${path}/statistics/element-instances`),
-        reader.get(`${path}/sequence-flows`),
+    const isAudited = console.about.hasLogin && may(console, 'AUDIT_LOG READ');
+    const [own, incidents, jobs, variables, called, waits, messages, audit] = await Promise.all([
+        loadDrawing(reader, instance),
         reader.search('/v2/incidents/search', { ...chosen, state: 'ACTIVE' }, newest('creationTime')),
         reader.search('/v2/jobs/search', chosen, newest('creationTime')),
         scope &&
@@ -54,13 +70,14 @@ async function load(reader, { route: { key, query } }) {
             ),
         reader.search('/v2/process-instances/search', calledFrom, newest('startDate')),
         instance.endDate ? undefined : loadWaits(reader, chosen),
+        reader.search('/v2/correlated-message-subscriptions/search', chosen, newest('correlationTime')),
+        isAudited && reader.search('/v2/audit-logs/search', { entityKey: key }, newest('auditLogKey')),
     ]);
-    const activity = {
-        elements: new Map(statistics.items.map(item => [item.elementId, item])),
-        flows: new Set(flows.items.map(item => item.sequenceFlowId)),
-    };
     const { element } = query;
-    return { instance, element, drawn, activity, history, incidents, jobs, variables, scope, called, waits };
+    own.tree = await loadTree(reader, console, key, own.drawn.model);
+    // A call activity that is chosen shows what it has called last.
+    const inner = element && called.items[0] && (await loadDrawing(reader, called.items[0]));
+    return { ...own, element, history, incidents, jobs, variables, scope, called, waits, messages, audit, inner };
 }
 
 // MARK: What can be done
@@ -78,21 +95,36 @@ const cancelDialog = instance => console =>
             ),
     });
 
+const deletion = (console, { processInstanceKey: key }) => ({
+    title: t('instance.delete'),
+    kind: 'danger',
+    text: t('instance.delete-question', { key }),
+    send: () => command('POST', `/v2/process-instances/${key}/deletion`, {}),
+    done: t('instance.deleted'),
+    then: () => console.go('#/instances'),
+});
+
 function actions(console, { instance, drawn }) {
-    if (instance.endDate) return undefined;
+    const allows = verb => mayOnInstances(console, verb, instance.processDefinitionId);
+    // What was called ends with its caller, and is deleted with it.
+    const isRoot = !instance.parentProcessInstanceKey;
+    if (instance.endDate) return isRoot && allows('DELETE') && formButton(console, deletion(console, instance));
     const path = `/v2/process-instances/${instance.processInstanceKey}`;
     const act = (name, done) => () => console.act(() => command('POST', `${path}/${name}`, {}), t(done));
     return [
         instance.hasIncident &&
+            mayForMany(console, 'resolve', instance.processDefinitionId) &&
             button(t('instance.resolve'), act('incident-resolution', 'bulk.begun'), { kind: 'primary' }),
-        instance.state === 'SUSPENDED'
-            ? button(t('instance.resume'), act('resumption', 'instance.resumed'))
-            : button(t('instance.suspend'), act('suspension', 'instance.suspended')),
+        allows('SUSPEND') &&
+            (instance.state === 'SUSPENDED'
+                ? button(t('instance.resume'), act('resumption', 'instance.resumed'))
+                : button(t('instance.suspend'), act('suspension', 'instance.suspended'))),
         instance.state === 'ACTIVE' &&
             drawn.model &&
+            allows('UPDATE') &&
             button(t('change.migrate'), () => askToMigrate(console, instance, drawn.model)),
-        // What was called ends with its caller.
-        !instance.parentProcessInstanceKey &&
+        isRoot &&
+            allows('CANCEL') &&
             button(t('instance.cancel'), () => console.ask(cancelDialog(instance)), { kind: 'danger' }),
     ];
 }
@@ -129,6 +161,7 @@ function chosenBar(console, { instance, drawn: { model }, activity }) {
         h('span', null, t('instance.only'), ' ', name),
         button(t('instance.whole'), () => console.filter({ element: undefined }), { kind: 'plain' }),
         instance.state === 'ACTIVE' &&
+            mayOnInstances(console, 'MODIFY', instance.processDefinitionId) &&
             h(
                 'span',
                 { class: 'actions' },
@@ -138,6 +171,17 @@ function chosenBar(console, { instance, drawn: { model }, activity }) {
                 button(t('change.begin'), modify({ activateInstructions: [{ elementId: id }] }, t('change.begin'))),
             ),
     );
+}
+
+/** What a call activity has called, in place. Choosing an element there goes to that instance. */
+function calledDrawing(console, { instance, drawn, activity }) {
+    const { processInstanceKey: key, processDefinitionId: process } = instance;
+    const name = `${instance.processDefinitionName ?? process} ${key}`;
+    const choose = element => element && console.go(linkTo('instance', key, { element }));
+    return [
+        h('h2', { key: 'called' }, t('calls.in-place'), ' ', h('a', { href: linkTo('instance', key) }, name)),
+        drawing(console, { ...drawn, process, activity, name, choose }),
+    ];
 }
 
 function title(instance, now) {
@@ -189,17 +233,25 @@ function view(console) {
             choose: id => (console.local.isMoving ? moveTo(console, id) : console.filter({ element: id })),
         }),
         chosen && chosenBar(console, data),
+        chosen && data.inner && calledDrawing(console, data.inner),
         incidents(console, data),
         columns(
-            [variables(console, data), waits(console, data), calls(console, data)],
+            [variables(console, data), waits(console, data), tree(console, data), calls(console, data)],
             [elements(console, data), jobs(console, data)],
         ),
+        data.messages.items.length > 0 && arrived(data.messages, now),
+        data.audit?.items?.length > 0 && card(t('page.audit'), auditTable(data.audit.items)),
     ];
 }
 
 export const instancePage = {
     title: ({ data, route }) => data?.instance?.businessId ?? t('instance.title', { key: route.key }),
+    isFor: seesInstances,
     load,
-    view, // What has ended changes no more.
+    view,
+    pace: 100,
+    news: ({ data: { instance, called } }) =>
+        instance && [instance, ...called.items.slice(0, 20)].map(one => ['instance', one.processInstanceKey]),
+    // What has ended changes no more.
     every: data => (data?.instance?.endDate ? 30_000 : 1_000),
 };

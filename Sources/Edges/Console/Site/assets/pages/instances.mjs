@@ -2,25 +2,24 @@
 
 import { h } from '../element.mjs';
 import { count, duration, total } from '../figures.mjs';
-import { button, choice, field, heading, moment, stateSign, table } from '../parts.mjs';
-import { linkTo, linkWith } from '../route.mjs';
+import { pageAt, pager, setFilter, textFilter } from '../lists.mjs';
+import { button, choice, heading, moment, stateSign, table } from '../parts.mjs';
+import { mayForMany, seesInstances } from '../rights.mjs';
+import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { askForMany } from './bulk.mjs';
 import { instanceFilter, stateNames } from './selection.mjs';
+import { savedViews } from './views.mjs';
 
-const pageSize = 50;
+const actionsFor = console =>
+    ['resolve', 'suspend', 'resume', 'cancel'].filter(action => mayForMany(console, action));
 
 /** Tells one filter from another. */
 const filterText = query => JSON.stringify(instanceFilter(query));
 
 async function load(reader, { route: { query } }) {
-    const place = query.after ? { after: query.after } : query.before ? { before: query.before } : {};
     const [instances, definitions] = await Promise.all([
-        reader.search('/v2/process-instances/search', instanceFilter(query), {
-            limit: pageSize,
-            sort: { field: 'startDate', order: 'DESC' },
-            ...place,
-        }),
+        reader.search('/v2/process-instances/search', instanceFilter(query), pageAt(query, 'startDate')),
         reader.search(
             '/v2/process-definitions/search',
             { isLatestVersion: true },
@@ -35,7 +34,7 @@ async function load(reader, { route: { query } }) {
 
 function filters(console) {
     const { query } = console.route;
-    const set = name => value => console.filter({ [name]: value, after: undefined, before: undefined });
+    const set = name => setFilter(console, name);
     const processes = console.data.definitions.map(item => [
         item.processDefinitionId,
         item.name ?? item.processDefinitionId,
@@ -60,14 +59,8 @@ function filters(console) {
             ],
             set('incident'),
         ),
-        field(
-            t('filter.from'),
-            h('input', {
-                type: 'datetime-local',
-                value: query.from ?? '',
-                onchange: event => set('from')(event.target.value),
-            }),
-        ),
+        textFilter(console, 'from', t('filter.from'), 'datetime-local'),
+        textFilter(console, 'until', t('filter.until'), 'datetime-local'),
         ['search', 'element', 'version']
             .filter(name => query[name])
             .map(name =>
@@ -127,10 +120,9 @@ function selectionBar(console) {
         h(
             'span',
             { class: 'actions' },
-            button(t('bulk.resolve'), act('resolve')),
-            button(t('bulk.suspend'), act('suspend')),
-            button(t('bulk.resume'), act('resume')),
-            button(t('bulk.cancel'), act('cancel'), { kind: 'danger' }),
+            actionsFor(console).map(action =>
+                button(t(`bulk.${action}`), act(action), { kind: action === 'cancel' ? 'danger' : '' }),
+            ),
         ),
     );
 }
@@ -161,7 +153,9 @@ function lasted(item, now) {
 }
 
 const columns = (console, now) => [
-    { title: selectBox(console), kind: 'narrow', cell: item => selectBox(console, item) },
+    ...(actionsFor(console).length > 0
+        ? [{ title: selectBox(console), kind: 'narrow', cell: item => selectBox(console, item) }]
+        : []),
     {
         title: t('column.state'),
         kind: 'narrow',
@@ -184,32 +178,13 @@ const columns = (console, now) => [
     { title: t('column.lasted'), kind: 'number', cell: item => lasted(item, now) },
 ];
 
-function pager({
-    route,
-    data: {
-        instances: { page, items },
-    },
-}) {
-    const isFirst = !route.query.after && !route.query.before;
-    const isLast = items.length < pageSize && !route.query.before;
-    if (isFirst && isLast) return undefined;
-    const link = (text, changes) => h('a', { class: 'button', href: linkWith(route, changes) }, text);
-    return h(
-        'nav',
-        { class: 'pager', 'aria-label': t('pages') },
-        !isFirst && link(t('pages.first'), { after: undefined, before: undefined }),
-        !isFirst && page.startCursor && link(t('pages.previous'), { after: undefined, before: page.startCursor }),
-        !isLast && page.endCursor && link(t('pages.next'), { after: page.endCursor, before: undefined }),
-    );
-}
-
 function view(console) {
     const {
         data: { instances },
         now,
     } = console;
     return [
-        heading({ title: t('page.instances') }),
+        heading({ title: t('page.instances'), actions: savedViews(console) }),
         filters(console),
         selectionBar(console),
         table({
@@ -219,8 +194,20 @@ function view(console) {
             empty: t('instances.none'),
             columns: columns(console, now),
         }),
-        pager(console),
+        pager(console.route, instances),
     ];
 }
 
-export const instancesPage = { title: () => t('page.instances'), load, view };
+export const instancesPage = {
+    title: () => t('page.instances'),
+    isFor: seesInstances,
+    load,
+    view,
+    pace: 600,
+    news: ({ route: { query } }) =>
+        Object.entries({
+            // Only a search or an element depends on every step.
+            kind: query.search || query.element ? undefined : 'instance,incident,process',
+            process: query.process,
+        }),
+};

@@ -4,6 +4,7 @@ import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
 import { button, dialog, heading, moment, stateSign, table, word } from '../parts.mjs';
+import { may } from '../rights.mjs';
 import { t } from '../text.mjs';
 
 async function load(reader, { route: { key } }) {
@@ -46,6 +47,7 @@ const cancelDialog = operation => console =>
     });
 
 function actions(console, operation) {
+    if (!may(console, 'BATCH UPDATE')) return undefined;
     const act = name => () => console.act(() => command('POST', pathOf(operation, name)));
     const cancel = button(t('cancel'), () => console.ask(cancelDialog(operation)));
     return {
@@ -112,4 +114,9 @@ function view(console) {
     ];
 }
 
-export const operationsPage = { title: () => t('page.operations'), load, view };
+export const operationsPage = {
+    title: () => t('page.operations'),
+    isFor: console => may(console, 'BATCH READ'),
+    load,
+    view,
+};

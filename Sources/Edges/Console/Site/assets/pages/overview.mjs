@@ -1,18 +1,36 @@
 // How everything is: what runs, what waits for people, and what comes next.
 
+import { bars, lineChart } from '../charts.mjs';
 import { h } from '../element.mjs';
-import { total } from '../figures.mjs';
+import { count, total } from '../figures.mjs';
+import { movement, parseMetrics, sampleOf } from '../metrics.mjs';
 import { card, columns, heading, moment, nothing, table } from '../parts.mjs';
+import { seesCluster } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { byCause, causeRow } from './causes.mjs';
+import { backlog, loadBacklog } from './jobs.mjs';
 import { running } from './selection.mjs';
 
 const shownRows = 6;
 
-async function load(reader) {
+/** The charts cover what has happened since the page was opened, up to three minutes. */
+const keptSamples = 90;
+const sampleTime = 2_000;
+
+/** Adds a sample to the charts, if one is due. */
+async function pulseOf(reader, before, incidents) {
+    if (before && Date.now() - before.sample.time < sampleTime * 0.9) return before;
+    const [text, nodes] = await Promise.all([reader.get('/metrics'), reader.get('/thalweg/v1/nodes')]);
+    const metrics = parseMetrics(text);
+    const sample = sampleOf(metrics, nodes, Date.now());
+    const moved = { ...(before && movement(before.sample, sample)), incidents: incidents.page.totalItems };
+    return { sample, history: [...(before?.history ?? []), moved].slice(-keptSamples) };
+}
+
+async function load(reader, console) {
     const latest = { isLatestVersion: true };
-    const [instances, affected, incidents, tasks, definitions, timers, members] = await Promise.all([
+    const [instances, affected, incidents, tasks, definitions, timers, waiting, members] = await Promise.all([
         reader.count('/v2/process-instances/search', { state: running }),
         reader.count('/v2/process-instances/search', { state: running, hasIncident: true }),
         reader.search(
@@ -29,14 +47,13 @@ async function load(reader) {
             sort: { field: 'processDefinitionId' },
         }),
         reader.search('/thalweg/v1/timers/search', {}, { limit: shownRows, sort: { field: 'dueAt' } }),
-        // Not every reader may see the cluster.
-        reader.get('/thalweg/v1/cluster/members').catch(error => {
-            if (error.status !== 403) throw error;
-        }),
+        loadBacklog(reader),
+        seesCluster(console) ? reader.get('/thalweg/v1/cluster/members') : undefined,
     ]);
     const ids = definitions.items.map(definition => definition.processDefinitionId);
     const load = await reader.tally('/v2/process-instances/search', { state: running }, 'processDefinitionId', ids);
-    return { instances, affected, incidents, tasks, definitions, timers, members, load };
+    const pulse = members && (await pulseOf(reader, console.data?.pulse, incidents));
+    return { instances, affected, incidents, tasks, definitions, timers, waiting, members, load, pulse };
 }
 
 const figure = (title, page, address, isBad) =>
@@ -52,37 +69,29 @@ const figure = (title, page, address, isBad) =>
     );
 
 function busiest({ definitions, load }) {
-    const names = new Map(
-        definitions.items.map(item => [item.processDefinitionId, item.name ?? item.processDefinitionId]),
-    );
-    const rows = [...load].sort((a, b) => b[1].totalItems - a[1].totalItems).slice(0, shownRows);
-    const most = rows[0]?.[1].totalItems ?? 1;
-    return card(
-        t('overview.busiest'),
-        rows.length === 0
-            ? nothing(t('overview.idle'))
-            : h(
-                  'ul',
-                  { class: 'bars' },
-                  rows.map(([id, page]) =>
-                      h(
-                          'li',
-                          { key: id },
-                          h(
-                              'a',
-                              {
-                                  href: linkTo('instances', undefined, { process: id }),
-                              },
-                              h('span', { class: 'name' }, names.get(id) ?? id),
-                              h('span', { class: 'number' }, total(page)),
-                              h('span', {
-                                  class: 'bar',
-                                  style: { width: `${Math.max(1, (page.totalItems / most) * 100)}%` },
-                              }),
-                          ),
-                      ),
-                  ),
-              ),
+    const names = new Map(definitions.items.map(item => [item.processDefinitionId, item.name]));
+    const rows = [...load]
+        .sort((a, b) => b[1].totalItems - a[1].totalItems)
+        .slice(0, shownRows)
+        .map(([id, page]) => ({
+            name: names.get(id) ?? id,
+            value: page.totalItems,
+            text: total(page),
+            href: linkTo('instances', undefined, { process: id }),
+        }));
+    return card(t('overview.busiest'), rows.length === 0 ? nothing(t('overview.idle')) : bars(rows));
+}
+
+function charts({ pulse }) {
+    if (!pulse) return undefined;
+    const chart = (title, name, text, note) =>
+        lineChart({ title, text, note, slots: keptSamples, values: pulse.history.map(moved => moved[name]) });
+    return h(
+        'div',
+        { class: 'charts', key: 'charts' },
+        chart(t('overview.throughput'), 'rate', value => count(Math.round(value)), t('overview.throughput-note')),
+        chart(t('overview.latency'), 'latency', value => `${count(value)} ms`, t('overview.latency-note')),
+        chart(t('overview.incident-line'), 'incidents', count, t('overview.since-open')),
     );
 }
 
@@ -155,6 +164,7 @@ function view({ data, now, status }) {
             figure(t('overview.incidents'), data.incidents.page, '#/incidents', true),
             figure(t('overview.tasks'), data.tasks, '#/tasks'),
         ),
+        charts(data),
         columns(
             [
                 card(
@@ -167,10 +177,19 @@ function view({ data, now, status }) {
                               causes.slice(0, shownRows).map(cause => causeRow(cause, now)),
                           ),
                 ),
+                nodes(data),
+                backlog(data.waiting, now),
             ],
-            [busiest(data), next(data, now), nodes(data)],
+            [busiest(data), next(data, now)],
         ),
     ];
 }
 
-export const overviewPage = { title: () => t('page.overview'), load, view };
+export const overviewPage = {
+    title: () => t('page.overview'),
+    load,
+    view,
+    every: sampleTime,
+    quiet: sampleTime,
+    news: () => [['kind', 'instance,incident,task']],
+};

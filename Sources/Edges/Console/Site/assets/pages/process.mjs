@@ -5,16 +5,28 @@ import { isFlowNode } from '../diagram/model.mjs';
 import { drawing } from '../drawing.mjs';
 import { h } from '../element.mjs';
 import { counted, totalOf } from '../figures.mjs';
+import { formButton } from '../forms.mjs';
 import { modelOf } from '../models.mjs';
-import { button, choice, dialog, heading, nothing } from '../parts.mjs';
+import { button, choice, heading, nothing } from '../parts.mjs';
+import { may, mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
+import { differences, heatKinds, loadHeat } from './overlays.mjs';
 import { running } from './selection.mjs';
-import { typedObject, variablesField } from './variables.mjs';
+import { askToStart } from './start.mjs';
+
+const fewElements = 30;
 
 /** Counts by element, of all instances of a version. */
-async function activityOf(reader, key, model) {
+async function activityOf(reader, key, model, instances) {
     const ids = [...(model?.elements.values() ?? [])].filter(isFlowNode).map(element => element.id);
+    // One question about some thousand instances costs less than one for each of many elements.
+    if (ids.length > fewElements && instances?.hasMoreTotalItems === false) {
+        const path = `/v2/process-definitions/${key}/statistics/element-instances`;
+        const { items } = await reader.ask(path, { filter: { state: running } });
+        const counts = items.map(({ elementId, active, incidents }) => [elementId, { active, incidents }]);
+        return { elements: new Map(counts), flows: new Set() };
+    }
     const filter = { processDefinitionKey: key, state: 'ACTIVE' };
     const [active, incidents] = await Promise.all([
         reader.tally('/v2/element-instances/search', filter, 'elementId', ids),
@@ -28,53 +40,86 @@ async function activityOf(reader, key, model) {
     return { elements: new Map(elements), flows: new Set() };
 }
 
-async function load(reader, { route: { key } }) {
-    const definition = await reader.find(`/v2/process-definitions/${encodeURIComponent(key)}`);
-    if (!definition) return {};
-    const [drawn, versions, instances] = await Promise.all([
-        modelOf(reader, key),
-        reader.search(
-            '/v2/process-definitions/search',
-            { processDefinitionId: definition.processDefinitionId },
-            {
-                limit: 200,
-                sort: { field: 'version', order: 'DESC' },
-            },
-        ),
-        reader.count('/v2/process-instances/search', { processDefinitionKey: key, state: running }),
-    ]);
-    return {
-        definition,
-        drawn,
-        versions: versions.items,
-        instances,
-        activity: await activityOf(reader, key, drawn.model),
-    };
+/** The newest version of the process that an element calls, if that is known before it runs. */
+async function calledBy(reader, element, tenantId) {
+    if (!element?.calledElement || element.calledElement.startsWith('=')) return undefined;
+    const filter = { processDefinitionId: element.calledElement, isLatestVersion: true, tenantId };
+    const [definition] = (await reader.search('/v2/process-definitions/search', filter, { limit: 1 })).items;
+    if (!definition) return undefined;
+    const drawn = await modelOf(reader, definition.processDefinitionKey);
+    return { definition, drawn, activity: await activityOf(reader, definition.processDefinitionKey, drawn.model) };
 }
 
-const startDialog = definition => console => {
-    const { text = '' } = console.question.values;
-    return dialog(console, {
-        title: t('process.start-title', { name: definition.name ?? definition.processDefinitionId }),
-        confirm: t('process.start'),
-        isReady: typedObject(text) !== undefined,
-        body: variablesField(console),
-        onconfirm: async () => {
-            let created;
-            const isDone = await console.act(async () => {
-                created = await command('POST', '/v2/process-instances', {
-                    processDefinitionKey: definition.processDefinitionKey,
-                    variables: typedObject(text),
-                });
-            }, t('process.started'));
-            if (isDone) console.go(linkTo('instance', created.processInstanceKey));
-        },
-    });
-};
+/** What the diagram shows: what runs, heat, or the differences from another version. */
+async function shownOn(reader, { key, query }, { model }, versions, instances) {
+    if (heatKinds.includes(query.show)) return loadHeat(reader, key, query.show);
+    const definition = versions.find(item => item.processDefinitionKey === query.show);
+    const drawn = definition && (await modelOf(reader, query.show));
+    if (!model || !drawn?.model) return { activity: await activityOf(reader, key, model, instances) };
+    const { before, after, legend } = differences(drawn.model, model);
+    return { activity: after, legend, second: { definition, drawn, activity: before } };
+}
+
+async function load(reader, { route }) {
+    const { key, query } = route;
+    const definition = await reader.find(`/v2/process-definitions/${encodeURIComponent(key)}`);
+    if (!definition) return {};
+    const { processDefinitionId, tenantId } = definition;
+    const newest = { limit: 200, sort: { field: 'version', order: 'DESC' } };
+    const [drawn, { items: versions }, instances] = await Promise.all([
+        modelOf(reader, key),
+        reader.search('/v2/process-definitions/search', { processDefinitionId, tenantId }, newest),
+        reader.count('/v2/process-instances/search', { processDefinitionKey: key, state: running }),
+    ]);
+    const shown = await shownOn(reader, route, drawn, versions, instances);
+    shown.second ??= await calledBy(reader, drawn.model?.elements.get(query.element), tenantId);
+    return { definition, drawn, versions, instances, ...shown };
+}
+
+const deletion = (console, definition) => ({
+    title: t('process.delete'),
+    kind: 'danger',
+    text: t('process.delete-question', { version: definition.version, count: console.data.instances.totalItems }),
+    typed: definition.processDefinitionId,
+    send: () => command('POST', `/v2/resources/${definition.processDefinitionKey}/deletion`, {}),
+    done: t('process.deleted'),
+    then: () => console.go('#/processes'),
+});
+
+function actions(console) {
+    const { definition, versions } = console.data;
+    const { key, query } = console.route;
+    const id = definition.processDefinitionId;
+    const options = versions.map(item => [item.processDefinitionKey, `v${item.version}`]);
+    const others = options.filter(([other]) => other !== key);
+    const shows = [
+        ['', t('process.show-now')],
+        ...heatKinds.map(kind => [kind, t(`heat.${kind}`)]),
+        ...others.map(([other, version]) => [other, t('process.show-changes', { version })]),
+    ];
+    return [
+        choice(t('column.version'), key, options, value => console.go(linkTo('process', value))),
+        choice(t('process.show'), query.show ?? '', shows, show => console.filter({ show })),
+        may(console, 'RESOURCE DELETE_PROCESS', id) && formButton(console, deletion(console, definition)),
+        mayOnInstances(console, 'CREATE', id) &&
+            button(t('process.start'), () => askToStart(console, definition), { kind: 'primary' }),
+    ];
+}
+
+/** The version that is compared with, or the process that the chosen element calls. */
+function secondDrawing(console, { definition, drawn, activity }) {
+    const { processDefinitionKey: key, processDefinitionId: process } = definition;
+    const name = `${definition.name ?? process} v${definition.version}`;
+    const choose = element => element && console.go(linkTo('process', key, { element }));
+    return [
+        h('h2', { key: 'second' }, h('a', { href: linkTo('process', key) }, name)),
+        drawing(console, { ...drawn, process, activity, name, choose }),
+    ];
+}
 
 function view(console) {
-    const { definition, drawn, versions, instances, activity } = console.data;
-    const { key, query } = console.route;
+    const { definition, drawn, versions, instances, activity, legend, second } = console.data;
+    const { query } = console.route;
     if (!definition) return [heading({ title: t('process.unknown') }), nothing(t('process.unknown-advice'))];
     const id = definition.processDefinitionId;
     const filter = { process: id, version: versions.length > 1 ? definition.version : undefined };
@@ -97,16 +142,9 @@ function view(console) {
                     counted('process.running', instances),
                 ),
             ],
-            actions: [
-                choice(
-                    t('column.version'),
-                    key,
-                    versions.map(item => [item.processDefinitionKey, `v${item.version}`]),
-                    value => console.go(linkTo('process', value)),
-                ),
-                button(t('process.start'), () => console.ask(startDialog(definition)), { kind: 'primary' }),
-            ],
+            actions: actions(console),
         }),
+        legend && h('p', { class: 'summary', key: 'legend', role: 'status' }, legend),
         drawing(console, {
             ...drawn,
             process: id,
@@ -115,6 +153,7 @@ function view(console) {
             choose: value => console.filter({ element: value }),
         }),
         element &&
+            !legend &&
             h(
                 'p',
                 { class: 'chosen', key: 'chosen', role: 'status' },
@@ -127,7 +166,7 @@ function view(console) {
                           counted('process.here', totalOf(counts, 'active')),
                       )
                     : t('process.none-here'),
-                counts?.incidents && [
+                counts?.incidents > 0 && [
                     ' · ',
                     h(
                         'a',
@@ -136,11 +175,19 @@ function view(console) {
                     ),
                 ],
             ),
+        second && secondDrawing(console, second),
     ];
 }
 
 export const processPage = {
     title: ({ data }) => data?.definition?.name ?? data?.definition?.processDefinitionId ?? t('page.processes'),
+    isFor: console => may(console, 'PROCESS_DEFINITION READ_PROCESS_DEFINITION'),
     load,
     view,
+    every: data => (data?.legend ? 10_000 : 1_000),
+    pace: 600,
+    news: ({ data: { definition, second, legend } }) =>
+        definition && !legend
+            ? [definition, second?.definition].map(one => ['process', one?.processDefinitionId])
+            : undefined,
 };

@@ -3,7 +3,8 @@
 import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { total } from '../figures.mjs';
-import { heading, table } from '../parts.mjs';
+import { field, heading, table } from '../parts.mjs';
+import { may } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { running } from './selection.mjs';
@@ -25,9 +26,18 @@ async function load(reader) {
     return { items, instances, incidents };
 }
 
+const tenantOf = ({ local, about }) => local.tenant ?? about.caller.tenantIds[0];
+
+const tenantChoice = console =>
+    field(
+        t('deploy.tenant'),
+        h('input', { value: tenantOf(console), oninput: event => console.change({ tenant: event.target.value }) }),
+    );
+
 function deploy(console, files) {
     const form = new FormData();
     for (const file of files) form.append('resources', file, file.name);
+    if (console.about.hasTenants) form.append('tenantId', tenantOf(console));
     return (
         files.length > 0 &&
         console.act(
@@ -73,6 +83,7 @@ function deployment(console) {
 
 function view(console) {
     const { items, instances, incidents } = console.data;
+    const mayDeploy = may(console, 'RESOURCE CREATE');
     const number = (counts, id, query, kind) =>
         counts.get(id)
             ? h(
@@ -82,8 +93,11 @@ function view(console) {
               )
             : h('span', { class: 'none' }, '0');
     return [
-        heading({ title: t('page.processes') }),
-        deployment(console),
+        heading({
+            title: t('page.processes'),
+            actions: mayDeploy && console.about.hasTenants && tenantChoice(console),
+        }),
+        mayDeploy && deployment(console),
         console.local.findings && h('p', { class: 'problem', role: 'alert' }, console.local.findings),
         table({
             title: t('page.processes'),
@@ -104,6 +118,7 @@ function view(console) {
                         ),
                 },
                 { title: t('column.id'), cell: item => h('code', null, item.processDefinitionId) },
+                ...(console.about.hasTenants ? [{ title: t('column.tenant'), cell: item => item.tenantId }] : []),
                 { title: t('column.version'), kind: 'number', cell: item => item.version },
                 {
                     title: t('column.running'),
@@ -120,4 +135,11 @@ function view(console) {
     ];
 }
 
-export const processesPage = { title: () => t('page.processes'), load, view, every: 2_000 };
+export const processesPage = {
+    title: () => t('page.processes'),
+    isFor: console => may(console, 'PROCESS_DEFINITION READ_PROCESS_DEFINITION'),
+    load,
+    view,
+    every: 2_000,
+    news: () => [['kind', 'process,instance,incident']],
+};

@@ -43,5 +43,6 @@ export function instanceFilter(query) {
         filter.elementInstanceState = 'ACTIVE';
     }
     if (query.from) filter.startDate = { $gte: new Date(query.from).toISOString() };
+    if (query.until) filter.startDate = { ...filter.startDate, $lte: new Date(query.until).toISOString() };
     return filter;
 }

@@ -4,6 +4,7 @@ import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { counted } from '../figures.mjs';
 import { button, choice, dialog, facts, field, heading, moment, nothing } from '../parts.mjs';
+import { mayOnTasks } from '../rights.mjs';
 import { linkTo, linkWith } from '../route.mjs';
 import { t } from '../text.mjs';
 import { typedObject, variablesField } from './variables.mjs';
@@ -12,17 +13,19 @@ const pageSize = 100;
 const nameKey = 'person';
 
 /** Servers without accounts know nobody: people say who they are. */
-const person = () => localStorage.getItem(nameKey) ?? '';
+const person = ({ about }) => (about.hasLogin ? about.caller.username : localStorage.getItem(nameKey)) ?? '';
 
 const filters = {
     all: () => ({}),
-    mine: () => ({ assignee: person() || '–' }),
+    mine: console => ({ assignee: person(console) || '–' }),
     free: () => ({ assignee: { $exists: false } }),
+    late: ({ now }) => ({ dueDate: { $lt: new Date(now).toISOString() } }),
 };
 
-async function load(reader, { route: { key, query } }) {
+async function load(reader, console) {
+    const { key, query } = console.route;
     const whose = Object.hasOwn(filters, query.whose ?? '') ? query.whose : 'all';
-    const filter = { state: 'CREATED', ...filters[whose]() };
+    const filter = { state: 'CREATED', ...filters[whose](console) };
     if (query.group) filter.candidateGroup = query.group;
     const [tasks, task, variables] = await Promise.all([
         reader.search('/v2/user-tasks/search', filter, { limit: pageSize, sort: { field: 'creationDate' } }),
@@ -47,7 +50,7 @@ const personDialog = then => console =>
             t('tasks.name'),
             h('input', {
                 autocomplete: 'username',
-                value: person(),
+                value: person(console),
                 oninput: event => console.answer({ name: event.target.value }),
             }),
             t('tasks.who-hint'),
@@ -65,12 +68,12 @@ function claim(console, task) {
         console.act(
             () =>
                 command('POST', `/v2/user-tasks/${task.userTaskKey}/assignment`, {
-                    assignee: person(),
+                    assignee: person(console),
                     allowOverride: false,
                 }),
             t('tasks.claimed'),
         );
-    if (person()) act();
+    if (person(console)) act();
     else console.ask(personDialog(act), { name: '' });
 }
 
@@ -142,6 +145,7 @@ function openTask(console) {
     if (!route.key) return h('section', { class: 'task is-empty' }, nothing(t('tasks.choose')));
     if (!task) return h('section', { class: 'task' }, nothing(t('tasks.gone')));
     const isOpen = task.state === 'CREATED';
+    const allows = verb => mayOnTasks(console, verb, task.processDefinitionId);
     const release = () =>
         console.act(() => command('DELETE', `/v2/user-tasks/${task.userTaskKey}/assignee`), t('tasks.released'));
     return h(
@@ -185,9 +189,10 @@ function openTask(console) {
                 'div',
                 { class: 'actions' },
                 task.assignee
-                    ? button(t('tasks.release'), release)
-                    : button(t('tasks.claim'), () => claim(console, task)),
-                button(t('tasks.complete'), () => console.ask(completeDialog(task)), { kind: 'primary' }),
+                    ? allows('UPDATE') && button(t('tasks.release'), release)
+                    : allows('CLAIM') && button(t('tasks.claim'), () => claim(console, task)),
+                allows('COMPLETE') &&
+                    button(t('tasks.complete'), () => console.ask(completeDialog(task)), { kind: 'primary' }),
             ),
     );
 }
@@ -204,11 +209,13 @@ function view(console) {
         heading({
             title: t('page.tasks'),
             below: counted('tasks.summary', tasks.page),
-            actions: button(
-                person() ? t('tasks.you', { name: person() }) : t('tasks.who'),
-                () => console.ask(personDialog(), { name: person() }),
-                { kind: 'plain' },
-            ),
+            actions:
+                !console.about.hasLogin &&
+                button(
+                    person(console) ? t('tasks.you', { name: person(console) }) : t('tasks.who'),
+                    () => console.ask(personDialog(), { name: person(console) }),
+                    { kind: 'plain' },
+                ),
         }),
         h(
             'div',
@@ -241,4 +248,13 @@ function view(console) {
     ];
 }
 
-export const tasksPage = { title: ({ data }) => data?.task?.name ?? t('page.tasks'), load, view };
+export const tasksPage = {
+    title: ({ data }) => data?.task?.name ?? t('page.tasks'),
+    isFor: console => mayOnTasks(console, 'READ'),
+    load,
+    view,
+    pace: 500,
+    // Who sees only the tasks that name them is told of none.
+    quiet: 3_000,
+    news: () => [['kind', 'task']],
+};

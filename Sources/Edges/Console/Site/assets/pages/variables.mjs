@@ -5,6 +5,7 @@ import { h } from '../element.mjs';
 import { spread, typedJSON, typedValue } from '../json.mjs';
 import { problemText } from '../notices.mjs';
 import { button, card, dialog, field, nothing } from '../parts.mjs';
+import { mayOnInstances } from '../rights.mjs';
 import { t } from '../text.mjs';
 
 const shortLength = 80;
@@ -95,7 +96,8 @@ async function edit(console, scope, variable) {
 export function variables(console, { instance, variables, scope, element }) {
     // Until the answer has come, these are the variables of what was chosen before.
     const isCurrent = element === console.route.query.element;
-    const isOpen = isCurrent && !instance.endDate && scope;
+    const isOpen =
+        isCurrent && !instance.endDate && scope && mayOnInstances(console, 'UPDATE', instance.processDefinitionId);
     const items = variables?.items ?? [];
     return card(
         t('variables.title'),
@@ -157,3 +159,13 @@ export function variablesField(console, first = '') {
         typedObject(text) === undefined ? t('variables.no-object') : t('variables.object'),
     );
 }
+
+/** The same as a field of a form (forms.mjs). */
+export const variablesInput = (label = t('variables.title')) => ({
+    name: 'variables',
+    label,
+    type: 'lines',
+    isOptional: true,
+    hint: t('variables.object'),
+    isValid: text => typedObject(text) !== undefined,
+});

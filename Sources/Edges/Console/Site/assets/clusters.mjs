@@ -1,0 +1,63 @@
+// Which cluster is shown, and at which of its nodes.
+
+import { shownCluster } from './api.mjs';
+import { h } from './element.mjs';
+import { t } from './text.mjs';
+
+export const colours = ['blue', 'green', 'amber', 'red', 'purple', 'teal', 'grey'];
+
+/** The colour that was given, or one that follows from the cluster's id. Red and grey are only ever given. */
+export function colourOf(given, about) {
+    const chosen = [given, about?.colour].find(colour => colours.includes(colour));
+    const calm = colours.filter(colour => colour !== 'red' && colour !== 'grey');
+    return chosen ?? (about ? calm[parseInt(about.clusterId.slice(0, 6), 16) % calm.length] : undefined) ?? 'grey';
+}
+
+export const nameOf = about => about?.name ?? t('fleet.unnamed', { id: about?.clusterId.slice(0, 8) });
+
+/** What the cluster that is shown is called; nothing until that is known. */
+export const shownName = ({ about }) => shownCluster() ?? (about && nameOf(about));
+
+/**
+ * The address of a page of another cluster, or without a name of this node's own. It differs before the `#`, so the
+ * browser loads everything anew, and nothing of one cluster is left in a page of another.
+ */
+export const linkToCluster = (name, hash = '#/') =>
+    (name ? `/?${new URLSearchParams({ cluster: name })}` : '/') + hash;
+
+export const clusterTag = (name, colour) => h('span', { class: 'cluster-tag', 'data-colour': colour }, name);
+
+/** Where else the cluster's nodes serve the console. */
+export function otherNodes({ about }) {
+    if (shownCluster()) return [];
+    const origins = (about?.addresses ?? []).map(address => new URL(address).origin);
+    return origins.filter(origin => origin !== location.origin);
+}
+
+/** Another origin's answer cannot be read, but that there is one can be seen. */
+async function answering(origin) {
+    await fetch(`${origin}/thalweg/v1/live`, {
+        mode: 'no-cors',
+        cache: 'no-store',
+        signal: AbortSignal.timeout(1_500),
+    });
+    return origin;
+}
+
+/** Opens the same page at another node if this one is lost, but never while somebody is typing into a dialog. */
+export async function moveIfLost(console) {
+    const others = otherNodes(console);
+    if (others.length === 0) return;
+    const [own, other] = await Promise.allSettled([answering(location.origin), Promise.any(others.map(answering))]);
+    if (own.value || !other.value || console.question) return;
+    location.replace(`${other.value}/?moved${location.hash}`);
+}
+
+/** How the cluster is, in one word: sound, degraded, or gone. */
+export function clusterState({ data, error }) {
+    if (error) return 'gone';
+    if (!data) return 'asked';
+    const isAlarmed = data.alarms.noQuorum || data.alarms.items.some(alarm => alarm.severity === 'critical');
+    const isWeak = data.notReadyReason || data.state !== 'sound' || data.groups.some(group => !group.isHealthy);
+    return isAlarmed || isWeak ? 'degraded' : 'sound';
+}

@@ -1,0 +1,86 @@
+// What pages with long lists are made of: tabs, filters, further pages.
+
+import { h } from './element.mjs';
+import { field } from './parts.mjs';
+import { linkTo, linkWith } from './route.mjs';
+import { t } from './text.mjs';
+
+export const pageSize = 50;
+
+/** The page of a search that the address stands for, the newest first. */
+export const pageAt = ({ after, before }, sortField) => ({
+    limit: pageSize,
+    sort: { field: sortField, order: 'DESC' },
+    ...(after ? { after } : before ? { before } : {}),
+});
+
+export function pager(route, { page, items }) {
+    const isFirst = !route.query.after && !route.query.before;
+    const isLast = items.length < pageSize && !route.query.before;
+    if (isFirst && isLast) return undefined;
+    const link = (text, changes) => h('a', { class: 'button', href: linkWith(route, changes) }, text);
+    return h(
+        'nav',
+        { class: 'pager', 'aria-label': t('pages') },
+        !isFirst && link(t('pages.first'), { after: undefined, before: undefined }),
+        !isFirst && page.startCursor && link(t('pages.previous'), { after: undefined, before: page.startCursor }),
+        !isLast && page.endCursor && link(t('pages.next'), { after: page.endCursor, before: undefined }),
+    );
+}
+
+/** Sets one filter of the address; the list begins anew. */
+export const setFilter = (console, name) => value =>
+    console.filter({ [name]: value, after: undefined, before: undefined });
+
+export const textFilter = (console, name, label, type = 'text') =>
+    field(
+        label,
+        h('input', {
+            type,
+            value: console.route.query[name] ?? '',
+            onchange: event => setFilter(console, name)(event.target.value.trim()),
+        }),
+    );
+
+/** The filter of a search that has the values of the address, by the names that these have there. */
+export const filterOf = (query, names) =>
+    Object.fromEntries(Object.entries(names).flatMap(([own, name]) => (query[own] ? [[name, query[own]]] : [])));
+
+export const filterBar = (...filters) =>
+    h('div', { class: 'filters', key: 'filters', role: 'search', 'aria-label': t('filters') }, filters);
+
+/**
+ * The parts of a page, each with an address of its own.
+ * @param {[string, string][]} list key and name; the first is shown without a key
+ */
+export const tabs = (route, list) =>
+    h(
+        'nav',
+        { class: 'tabs', key: 'tabs', 'aria-label': t('tabs') },
+        list.map(([key, name]) =>
+            h(
+                'a',
+                { href: linkTo(route.page, key), 'aria-current': key === (route.key ?? list[0][0]) && 'page' },
+                name,
+            ),
+        ),
+    );
+
+export const actionsColumn = cell => ({
+    title: t('column.actions'),
+    isUnseen: true,
+    kind: 'number',
+    cell: item => h('span', { class: 'actions' }, cell(item)),
+});
+
+export const instanceColumn = () => ({
+    title: t('column.instance'),
+    cell: ({ processInstanceKey: key, elementId: element }) =>
+        key ? h('a', { class: 'row-link', href: linkTo('instance', key, { element }) }, key) : t('overview.starts'),
+});
+
+/** A column of names as programs spell them. */
+export const codeColumn = (title, name) => ({
+    title,
+    cell: item => (item[name] ? h('code', null, item[name]) : '–'),
+});

@@ -1,0 +1,187 @@
+// Users, groups, roles and tenants, and who is a member of which.
+
+import { command } from '../api.mjs';
+import { h } from '../element.mjs';
+import { filled, formButton } from '../forms.mjs';
+import { actionsColumn, filterBar, pageSize, tabs, textFilter } from '../lists.mjs';
+import { button, card, heading, table } from '../parts.mjs';
+import { may } from '../rights.mjs';
+import { linkWith } from '../route.mjs';
+import { t } from '../text.mjs';
+import { permissionsPart, tokensPart } from './grants.mjs';
+
+const limit = 4 * pageSize;
+/** By their segment in paths. */
+const kinds = {
+    users: { id: 'username', type: 'USER', members: [] },
+    groups: { id: 'groupId', type: 'GROUP', members: ['users', 'clients'] },
+    roles: { id: 'roleId', type: 'ROLE', members: ['users', 'clients', 'groups'] },
+    tenants: { id: 'tenantId', type: 'TENANT', members: ['users', 'clients', 'groups', 'roles'] },
+};
+const idNames = { users: 'username', clients: 'clientId', groups: 'groupId', roles: 'roleId' };
+/** What every cluster has. Only their members can be changed. */
+const ready = {
+    roles: ['admin', 'operator', 'developer', 'reader', 'worker', 'task-worker'],
+    tenants: ['<default>'],
+};
+
+const pathOf = (...segments) => `/v2/${segments.map(encodeURIComponent).join('/')}`;
+
+async function loadEntities(name, reader, { route: { query } }) {
+    const { id, members } = kinds[name];
+    const membersOf = async kind => {
+        const { items } = await reader.search(pathOf(name, query.id, kind, 'search'), {}, { limit: 1_000 });
+        return items.map(item => ({ kind, id: item[idNames[kind]] }));
+    };
+    const filter = query.name ? { [id]: { $like: `*${query.name.replace(/[\\*?]/g, '\\$&')}*` } } : {};
+    const [list, ...found] = await Promise.all([
+        reader.search(pathOf(name, 'search'), filter, { limit, sort: { field: id } }),
+        ...(query.id ? members.map(membersOf) : []),
+    ]);
+    return { ...list, opened: members.length > 0 ? query.id : undefined, members: found.flat() };
+}
+
+/** Makes one, or changes `item`. */
+function entityForm(name, item) {
+    const { id } = kinds[name];
+    const isUser = name === 'users';
+    const text = (field, label, isOptional) => ({ name: field, label, isOptional, value: item?.[field] ?? '' });
+    const password = { ...text('password', t('login.password'), true), type: 'password', minlength: 8 };
+    return {
+        title: item ? t('variables.edit', { name: item[id] }) : t(`add.${name}`),
+        confirm: t('save'),
+        fields: [
+            !item && text(id, t(isUser ? 'login.username' : 'column.id')),
+            text('name', t('accounts.shown-name'), isUser),
+            isUser ? text('email', t('accounts.email'), true) : text('description', t('accounts.description'), true),
+            isUser && {
+                ...password,
+                autocomplete: 'new-password',
+                hint: t(`accounts.password-${item ? 'kept' : 'hint'}`),
+            },
+        ],
+        send: values => command(item ? 'PUT' : 'POST', item ? pathOf(name, item[id]) : pathOf(name), filled(values)),
+        done: t('accounts.saved'),
+    };
+}
+
+const deletion = (name, id) => ({
+    title: t('accounts.delete', { name: id }),
+    confirm: t('delete'),
+    kind: 'danger',
+    text: t(name === 'users' ? 'accounts.delete-user' : 'accounts.delete-other'),
+    typed: id,
+    send: () => command('DELETE', pathOf(name, id)),
+    done: t('accounts.deleted'),
+});
+
+function membersCard(name, console) {
+    const { opened, members } = console.data;
+    const mayChange = may(console, `${kinds[name].type} UPDATE`, opened);
+    const addition = {
+        title: t('accounts.add-member'),
+        confirm: t('save'),
+        fields: [
+            {
+                name: 'kind',
+                label: t('column.type'),
+                options: kinds[name].members.map(one => [one, t(`one.${one}`)]),
+            },
+            { name: 'id', label: t('accounts.member-id') },
+        ],
+        send: ({ kind, id }) => command('PUT', pathOf(name, opened, kind, id.trim())),
+        done: t('accounts.saved'),
+    };
+    const removal = ({ kind, id }) => ({
+        title: t('accounts.remove-member', { name: id, container: opened }),
+        confirm: t('remove'),
+        kind: 'danger',
+        send: () => command('DELETE', pathOf(name, opened, kind, id)),
+        done: t('accounts.saved'),
+    });
+    const title = t('accounts.members-of', { name: opened });
+    return card(
+        title,
+        h(
+            'div',
+            { class: 'actions card-actions' },
+            mayChange && formButton(console, addition),
+            button(t('close'), () => console.filter({ id: undefined })),
+        ),
+        table({
+            title,
+            items: members,
+            key: member => `${member.kind} ${member.id}`,
+            columns: [
+                { title: t('column.id'), cell: member => h('code', null, member.id) },
+                { title: t('column.type'), cell: member => t(`one.${member.kind}`) },
+                actionsColumn(member => mayChange && formButton(console, removal(member), { label: t('remove') })),
+            ],
+        }),
+    );
+}
+
+function entitiesView(name, console) {
+    const { id, type, members } = kinds[name];
+    const { items, page, opened } = console.data;
+    const allows = (verb, item) => may(console, `${type} ${verb}`, item[id]) && !ready[name]?.includes(item[id]);
+    const named = (label, item) => ({ label, 'aria-label': `${label} ${item[id]}` });
+    const link = item => h('a', { class: 'row-link', href: linkWith(console.route, { id: item[id] }) }, item[id]);
+    return [
+        opened && membersCard(name, console),
+        filterBar(
+            textFilter(console, 'name', t('log.contains')),
+            may(console, `${type} CREATE`) && formButton(console, entityForm(name), { kind: 'primary' }),
+        ),
+        table({
+            title: t(`tab.${name}`),
+            items,
+            key: item => item[id],
+            columns: [
+                {
+                    title: t('column.id'),
+                    cell: item => (members.length > 0 ? link(item) : h('strong', null, item[id])),
+                },
+                { title: t('column.name'), cell: item => item.name ?? '–' },
+                {
+                    title: t(name === 'users' ? 'accounts.email' : 'accounts.description'),
+                    cell: item => h('span', { class: 'message' }, item.email ?? item.description ?? '–'),
+                },
+                actionsColumn(item => [
+                    allows('UPDATE', item) && formButton(console, entityForm(name, item), named(t('edit'), item)),
+                    allows('DELETE', item) && formButton(console, deletion(name, item[id]), named(t('delete'), item)),
+                ]),
+            ],
+        }),
+        page.totalItems > items.length && h('p', { class: 'more' }, t('incidents.first', { number: limit })),
+    ];
+}
+
+const entityPart = name => ({
+    isFor: console => may(console, `${kinds[name].type} READ`),
+    load: (reader, console) => loadEntities(name, reader, console),
+    view: console => entitiesView(name, console),
+});
+
+const parts = [
+    ...Object.keys(kinds).map(name => [name, entityPart(name)]),
+    ['permissions', permissionsPart],
+    ['tokens', tokensPart],
+];
+const partsFor = console => parts.filter(([, part]) => part.isFor?.(console) ?? true);
+const partOf = console => (partsFor(console).find(([key]) => key === console.route.key) ?? partsFor(console)[0])[1];
+
+export const accountsPage = {
+    title: () => t('page.accounts'),
+    isFor: ({ about }) => about?.hasLogin === true,
+    load: (reader, console) => partOf(console).load(reader, console),
+    view: console => [
+        heading({ title: t('page.accounts') }),
+        tabs(
+            console.route,
+            partsFor(console).map(([key]) => [key, t(`tab.${key}`)]),
+        ),
+        partOf(console).view(console),
+    ],
+    every: 5_000,
+};

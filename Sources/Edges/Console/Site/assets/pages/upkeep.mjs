@@ -1,0 +1,186 @@
+// Further parts of the cluster's page: where the groups are, backups, and the node's log.
+
+import { command } from '../api.mjs';
+import { h } from '../element.mjs';
+import { bytes, count, dateTime } from '../figures.mjs';
+import { formButton } from '../forms.mjs';
+import { actionsColumn, codeColumn, filterBar } from '../lists.mjs';
+import { button, card, columns, facts, field, moment, nothing, table, word } from '../parts.mjs';
+import { isAdministrator, mayInCluster, steersCluster } from '../rights.mjs';
+import { t } from '../text.mjs';
+
+// MARK: Placement
+
+const change = (name, body) => command('POST', `/thalweg/v1/cluster/placement/${name}`, body);
+const listed = nodes => nodes.join(', ') || '–';
+const asOptions = nodes => nodes.map(node => [`${node}`, t('cluster.node', { node })]);
+
+const growth = ({ groups }) => ({
+    title: t('placement.grow'),
+    text: t('placement.grow-hint'),
+    fields: [{ name: 'total', label: t('placement.total'), type: 'number', min: groups.length + 1 }],
+    send: ({ total }) => change('groups', { total: Number(total) }),
+    done: t('placement.decided'),
+});
+
+const drain = ({ nodeId: node, replicas, state }) => ({
+    title: t(state === 'draining' ? 'placement.undrain' : 'placement.drain'),
+    text: t(state === 'draining' ? 'placement.undrain-hint' : 'placement.drain-hint', { node, count: replicas }),
+    send: () => change('drain', { nodeId: node, isDraining: state !== 'draining' }),
+    done: t('placement.decided'),
+});
+
+const move = ({ group, voters }, free) => ({
+    title: t('placement.move', { group }),
+    confirm: t('placement.move-confirm'),
+    fields: [
+        { name: 'from', label: t('placement.from'), options: asOptions(voters) },
+        { name: 'to', label: t('placement.to'), options: asOptions(free) },
+    ],
+    send: ({ from, to }) => change('move', { group, from: Number(from), to: Number(to) }),
+    done: t('placement.decided'),
+});
+
+function placedGroups(console, mayChange) {
+    const { groups, nodes } = console.data;
+    const moving = group => {
+        const free = nodes.map(node => node.nodeId).filter(id => ![...group.voters, ...group.learners].includes(id));
+        const label = t('placement.move-confirm');
+        return mayChange && free.length > 0 && formButton(console, move(group, free), { label });
+    };
+    return table({
+        title: t('cluster.groups'),
+        items: groups,
+        key: group => group.group,
+        columns: [
+            { title: t('column.group'), cell: group => h('strong', null, group.group) },
+            { title: t('column.state'), cell: group => word('placed', group.state) },
+            { title: t('column.leader'), cell: group => group.leader ?? '–' },
+            { title: t('role.voter'), cell: group => listed(group.voters) },
+            { title: t('role.learner'), cell: group => listed(group.learners) },
+            actionsColumn(moving),
+        ],
+    });
+}
+
+function placementView(console) {
+    const { data } = console;
+    // With one group every member has everything.
+    const mayChange = steersCluster(console) && data.version > 0;
+    const act = (name, body) => () => console.act(() => change(name, body), t('placement.decided'));
+    const nodes = table({
+        title: t('cluster.nodes'),
+        items: data.nodes,
+        key: node => node.nodeId,
+        columns: [
+            { title: t('column.node'), cell: node => h('strong', null, node.nodeId) },
+            { title: t('column.state'), cell: node => word('placed', node.state) },
+            { title: t('placement.replicas'), kind: 'number', cell: node => node.replicas },
+            { title: t('column.leads'), kind: 'number', cell: node => node.leads },
+            actionsColumn(node => mayChange && formButton(console, drain(node))),
+        ],
+    });
+    const moves = table({
+        title: t('placement.moves'),
+        items: data.moves,
+        key: item => item.group,
+        empty: t('placement.no-moves'),
+        columns: [
+            { title: t('column.group'), cell: item => item.group },
+            { title: t('column.state'), cell: item => word('placed', item.state) },
+            { title: t('placement.from'), cell: item => listed(item.from) },
+            { title: t('placement.to'), cell: item => listed(item.to) },
+            { title: t('column.behind'), kind: 'number', cell: item => count(item.behind ?? 0) },
+        ],
+    });
+    return [
+        data.obstacles.map(text => h('p', { class: 'problem', key: text }, text)),
+        data.version === 0 && h('p', { class: 'summary' }, t('placement.everywhere')),
+        mayChange &&
+            h(
+                'div',
+                { class: 'actions' },
+                formButton(console, growth(data)),
+                button(t('placement.balance'), act('balance', {})),
+                button(
+                    t(data.isPaused ? 'placement.resume' : 'placement.pause'),
+                    act('pause', { isPaused: !data.isPaused }),
+                ),
+            ),
+        columns([card(t('cluster.groups'), placedGroups(console, mayChange))], [card(t('cluster.nodes'), nodes)]),
+        card(t('placement.moves'), moves),
+    ];
+}
+
+export const placementPart = { load: reader => reader.get('/thalweg/v1/cluster/placement'), view: placementView };
+
+// MARK: Backups
+
+function backupsView(console) {
+    const { data, now } = console;
+    if (data.isOff) return nothing(t('backups.off'));
+    const isRunning = data.finished < data.requested || data.finished < data.started;
+    const take = () => console.act(() => command('POST', '/thalweg/v1/backups', {}), t('backups.begun'));
+    return [
+        [data.failure, data.archiveFailure].map(text => text && h('p', { class: 'problem', key: text }, text)),
+        card(
+            t('tab.backups'),
+            mayInCluster(console, 'BACKUP CREATE') &&
+                h('div', { class: 'actions card-actions' }, button(t('backups.take'), take, { disabled: isRunning })),
+            facts([
+                [t('backups.folder'), h('code', null, data.directory)],
+                [t('backups.archived'), data.archivedUntil && moment(data.archivedUntil, now)],
+                [t('backups.running'), isRunning && bytes(data.copiedBytes)],
+            ]),
+            table({
+                title: t('tab.backups'),
+                items: data.items.toSorted((a, b) => b.time.localeCompare(a.time)),
+                key: item => item.name,
+                empty: t('backups.none'),
+                columns: [
+                    codeColumn(t('column.name'), 'name'),
+                    { title: t('column.time'), cell: item => dateTime(Date.parse(item.time)) },
+                    { title: t('backups.size'), kind: 'number', cell: item => bytes(item.bytes) },
+                ],
+            }),
+        ),
+    ];
+}
+
+export const backupsPart = {
+    isFor: console => mayInCluster(console, 'BACKUP READ'),
+    load: reader =>
+        reader.get('/thalweg/v1/backups').catch(error => {
+            if (error.status !== 409) throw error;
+            return { isOff: true };
+        }),
+    view: backupsView,
+};
+
+// MARK: Log
+
+const keptLines = 500;
+
+async function loadLog(reader, { data }) {
+    const known = data?.lines ?? [];
+    const last = known.at(-1)?.number ?? 0;
+    const { items } = await reader.get(`/thalweg/v1/log?after=${last}`);
+    // A node that has started again counts anew.
+    return { lines: [...(items[0]?.number <= last ? [] : known), ...items].slice(-keptLines) };
+}
+
+function logView(console) {
+    const wanted = console.local.wanted ?? '';
+    const lines = console.data.lines.filter(line => line.text.toLowerCase().includes(wanted.toLowerCase()));
+    const shown = ({ number, text }) => h('li', { key: number, 'data-level': text.split(' ', 2)[1] }, text);
+    const typed = event => console.change({ wanted: event.target.value });
+    return [
+        filterBar(field(t('log.contains'), h('input', { value: wanted, oninput: typed }))),
+        card(
+            t('log.title', { node: console.about.nodeId }),
+            lines.length === 0 ? nothing(t('log.none')) : h('ul', { class: 'log' }, lines.toReversed().map(shown)),
+        ),
+    ];
+}
+
+export const logPart = { isFor: isAdministrator, load: loadLog, view: logView };
