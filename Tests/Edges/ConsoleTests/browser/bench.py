@@ -1,0 +1,212 @@
+"""Measures the console against a server of its own: scripts/bench console."""
+
+import argparse
+import contextlib
+import json
+import multiprocessing
+import os
+import pathlib
+import socket
+import statistics
+import threading
+import time
+
+from playwright.sync_api import expect
+
+from browser import new_page
+from servers import Node, chain, example, model
+
+STRAIGHT = model("load", '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="e"/><endEvent id="e"/>')
+# Notes when a text has come into the page and the frame with it is drawn.
+AWAIT_TEXT = """text => { window.seen = new Promise(resolve => new MutationObserver((_, observer) => {
+    if (!document.querySelector('.page')?.textContent.includes(text)) return;
+    observer.disconnect();
+    requestAnimationFrame(() => setTimeout(() => resolve(Date.now())));
+}).observe(document, { subtree: true, childList: true, characterData: true })) }"""
+
+
+def p95(values):
+    return sorted(values)[min(len(values) - 1, int(0.95 * len(values)))]
+
+
+def start_many(port, bodies, started, limit=None, connections=32):
+    """Starts instances as fast as the server answers, until there are `limit` or the process is ended."""
+    head = "POST /v2/process-instances HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{}"
+    requests = [head.format(len(text), text).encode() for text in map(json.dumps, bodies)]
+    lines = [socket.create_connection(("127.0.0.1", port)) for _ in range(connections)]
+    while limit is None or started.value < limit:
+        used = lines[: limit and limit - started.value]
+        for place, line in enumerate(used):
+            line.sendall(requests[(started.value + place) % len(requests)])
+        for line in used:
+            reply = line.recv(65_536)
+            while not reply.endswith(b"}"):
+                reply += line.recv(65_536) or exit("The server has closed a connection")
+            assert reply.startswith(b"HTTP/1.1 200"), reply
+        started.value += len(used)
+
+
+def listen(client, count=19):
+    """Reads unfiltered streams, and ends when one of them does."""
+    ended = threading.Event()
+
+    def read():
+        with contextlib.suppress(Exception), client.open("GET", "/thalweg/v1/events") as response:
+            while response.read1(65_536):
+                pass
+        ended.set()
+
+    for _ in range(count):
+        threading.Thread(target=read, daemon=True).start()
+    ended.wait()
+
+
+@contextlib.contextmanager
+def beside(target, *arguments):
+    process = multiprocessing.Process(target=target, args=arguments)
+    process.start()
+    try:
+        yield
+        assert process.is_alive(), f"{target.__name__} has ended early"
+    finally:
+        process.kill()
+
+
+def processor_seconds(node):
+    fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def cost_of_listeners(node, started, options):
+    def turn():
+        before = processor_seconds(node), started.value
+        time.sleep(options.seconds)
+        count = started.value - before[1]
+        return (processor_seconds(node) - before[0]) / count, count / options.seconds
+
+    alone, heard = [], []
+    for _ in range(options.turns):
+        alone.append(turn())
+        with beside(listen, node.client):
+            time.sleep(2)
+            heard.append(turn())
+        # The node reads on for ten seconds after the last listener has left.
+        time.sleep(11)
+    shares = [1 - without[0] / listened[0] for without, listened in zip(alone, heard)]
+    yield "load, instances a second", f"{statistics.median(rate for _, rate in alone):.0f}", ""
+    spread = f"{statistics.median(shares):.1%} ({min(shares):.1%} to {max(shares):.1%})"
+    yield "19 event clients, share of the node's processor time", spread, "5%"
+
+
+def commit_to_pixel(node, page, options):
+    """From before a job is failed until the incident is drawn: the command's own time is included."""
+    api, lengths = node.client, []
+    instance = api.start("one-task")
+    job = api.job(instance)
+    page.goto(f"{node.address}/#/instance/{instance}")
+    with beside(listen, api):
+        for number in range(options.samples):
+            expect(page.locator(".drawing .is-active:not(.has-incident)").first).to_be_visible()
+            expect(page.locator(".card.is-bad")).to_have_count(0)
+            page.evaluate(AWAIT_TEXT, f"probe {number}.")
+            time.sleep(number % 7 / 20)
+            begin = time.time() * 1_000
+            api.ask("POST", f"/v2/jobs/{job}/failure", {"retries": 0, "errorMessage": f"probe {number}."})
+            lengths.append(page.evaluate("window.seen") - begin)
+            incident = api.search("incidents", processInstanceKey=instance, state="ACTIVE")[0]["incidentKey"]
+            api.ask("PATCH", f"/v2/jobs/{job}", {"changeset": {"retries": 1}})
+            api.ask("POST", f"/v2/incidents/{incident}/resolution", {})
+    page.goto("about:blank")
+    yield (
+        "commit to pixel under load, p95",
+        f"{p95(lengths):.0f} ms (median {statistics.median(lengths):.0f})",
+        "1000 ms",
+    )
+
+
+def first_page(node):
+    lengths = []
+    for _ in range(5):
+        page = new_page()
+        page.add_init_script(f"({AWAIT_TEXT})('Overview')")
+        page.goto(node.address)
+        lengths.append(page.evaluate("async () => await window.seen - performance.timeOrigin"))
+        size = page.evaluate("performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)")
+        page.context.close()
+    yield "first page, bytes with its data", f"{size / 1_000:.0f} KB", "300 KB"
+    yield "first page, until it is drawn", f"{statistics.median(lengths):.0f} ms", "500 ms"
+
+
+def list_page(node, page, count):
+    lengths = []
+    page.goto(f"{node.address}/#/about")
+    for _ in range(5):
+        page.evaluate("location.hash = '#/about'")
+        expect(page.locator("h1")).to_have_text("About Thalweg")
+        page.evaluate(AWAIT_TEXT, " found")
+        go = "async hash => { const begin = Date.now(); location.hash = hash; return await seen - begin }"
+        lengths.append(page.evaluate(go, "#/instances?state=all"))
+    yield f"list page over {count:,} instances", f"{statistics.median(lengths):.0f} ms", "300 ms"
+
+
+def large_diagram(node, page, options):
+    key = node.client.deploy(chain("large", 298))["large"]
+    bodies = [{"processDefinitionId": "large", "variables": {"n": n}} for n in range(1, 298)]
+    start_many(node.port, bodies, multiprocessing.Value("q"), options.tokens - options.samples)
+    page.goto(f"{node.address}/#/process/{key}")
+    expect(page.locator(".badge-active")).to_have_count(297)
+    tools = page.context.new_cdp_session(page)
+    tools.send("Performance.enable", {"timeDomain": "threadTicks"})
+
+    def busy():
+        return next(
+            item["value"] for item in tools.send("Performance.getMetrics")["metrics"] if item["name"] == "TaskDuration"
+        )
+
+    page.evaluate("window.first = document.querySelector('[data-element=t0]')")
+    changed = """() => new Promise(resolve => new MutationObserver((_, observer) => {
+        observer.disconnect();
+        requestAnimationFrame(() => setTimeout(resolve));
+    }).observe(first, { attributeFilter: ['aria-label'] }))"""
+    lengths = []
+    for _ in range(options.samples):
+        page.evaluate(f"void (window.seen = ({changed})())")
+        before = busy()
+        node.client.start("large", n=0)
+        page.evaluate("window.seen")
+        lengths.append((busy() - before) * 1_000)
+    name = f"300 elements, {options.tokens:,} tokens: main thread an update, p95"
+    yield name, f"{p95(lengths):.0f} ms (median {statistics.median(lengths):.0f})", "33 ms"
+
+
+def measure(options):
+    page, started = new_page(), multiprocessing.Value("q")
+    bodies = [{"processDefinitionId": "load", "variables": {"orderId": "7", "total": 40}}]
+    with Node() as node:
+        node.client.deploy(STRAIGHT, example("one-task"))
+        yield from first_page(node)
+        with beside(start_many, node.port, bodies, started):
+            time.sleep(2)
+            yield from cost_of_listeners(node, started, options)
+            yield from commit_to_pixel(node, page, options)
+        count = max(options.instances, started.value)
+        start_many(node.port, bodies, multiprocessing.Value("q", started.value), count)
+        yield from list_page(node, page, count)
+    with Node() as node:
+        yield from large_diagram(node, page, options)
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(prog="scripts/bench console", description=__doc__)
+    parser.add_argument(
+        "--quick", action="store_true", help="short turns, few samples, no more instances than the load makes"
+    )
+    parser.add_argument("--tokens", type=int, default=10_000, help="instances on the large diagram")
+    options = parser.parse_args()
+    sizes = (2, 5, 15, 0) if options.quick else (5, 10, 100, 1_000_000)
+    options.turns, options.seconds, options.samples, options.instances = sizes
+    # No child inherits the threads and pipes by which the browser is driven.
+    multiprocessing.set_start_method("spawn")
+    print(f"{'measurement':<60}{'found':<28}at most")
+    for row in measure(options):
+        print("{:<60}{:<28}{}".format(*row), flush=True)

@@ -1,0 +1,107 @@
+"""What all tests in a browser share. CHROMIUM names the browser, THALWEG_PICTURES the folder for pictures."""
+
+import atexit
+import functools
+import os
+import pathlib
+import unittest
+
+from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import expect, sync_playwright
+
+from servers import PASSWORD, PATIENCE, PROJECT
+
+PICTURES = pathlib.Path(os.environ.get("THALWEG_PICTURES", PROJECT / ".build" / "console-pictures"))
+IS_THOROUGH = os.environ.get("THALWEG_CONSOLE_THOROUGH") == "1"
+RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]
+MARKUP = "<img src=x onerror=alert(1)>"
+
+thorough = unittest.skipUnless(IS_THOROUGH, "takes long; run with --thorough")
+expect.set_options(timeout=PATIENCE * 1_000)
+
+
+@functools.cache
+def chromium():
+    playwright = sync_playwright().start()
+    atexit.register(playwright.stop)
+    return playwright.chromium.launch(executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium"))
+
+
+def new_page(width=1440, locale="en", **options):
+    context = chromium().new_context(viewport={"width": width, "height": 900}, locale=locale, **options)
+    context.set_default_timeout(PATIENCE * 1_000)
+    return context.new_page()
+
+
+def press(within, name):
+    within.get_by_role("button", name=name, exact=True).click()
+
+
+def answer(page, confirm, **fields):
+    """Fills in the open dialog, whose fields are named by how their labels begin, and confirms it."""
+    dialog = page.locator("dialog")
+    for label, value in fields.items():
+        field = dialog.locator(
+            f"label:has(> span:text-matches('^{label.replace('_', ' ')}')) > :is(input, select, textarea)"
+        )
+        if field.evaluate("node => node.localName") == "select":
+            field.select_option(label=value)
+        else:
+            field.fill(value)
+    press(dialog, confirm)
+
+
+def log_in(page, username, password=PASSWORD):
+    page.get_by_label("User name").fill(username)
+    page.get_by_label("Password").fill(password)
+    press(page, "Log in")
+
+
+class BrowserTest(unittest.TestCase):
+    """A test fails if a page meets an error, runs a script that was smuggled in, or breaks its policy for content."""
+
+    def setUp(self):
+        self.faults = []
+        self.addCleanup(lambda: self.assertEqual(self.faults, []))
+
+    def open(self, node, path="", user=None, **options):
+        page = new_page(**options)
+        self.addCleanup(page.context.close)
+        self.addCleanup(self.picture, page, f"last/{self._testMethodName}")
+        page.on("pageerror", lambda error: self.faults.append(str(error)))
+        page.on("dialog", lambda dialog: self.faults.append(f"a script ran: {dialog.message}"))
+        page.on("console", lambda line: "Content Security Policy" in line.text and self.faults.append(line.text))
+        # A page whose stream is refused goes on by asking, and nobody would notice.
+        page.on(
+            "response", lambda reply: reply.status == 400 and "/events" in reply.url and self.faults.append(reply.url)
+        )
+        page.goto(f"{node.address}/#/{path}")
+        if user:
+            log_in(page, user)
+        expect(page.locator(".page h1")).to_be_visible()
+        return page
+
+    def go(self, page, path):
+        """Goes to an address, and waits for what it shows."""
+        expect(page.locator(".page")).to_be_visible()
+        page.evaluate("document.querySelector('.page').dataset.old = ''; location.hash = '#/nowhere'")
+        expect(page.locator(".page:not([data-old])")).to_be_visible()
+        page.evaluate("path => { document.querySelector('.page').dataset.old = ''; location.hash = '#/' + path }", path)
+        expect(page.locator(".page:not([data-old]) h1")).to_be_visible()
+
+    def picture(self, page, name, **options):
+        if not page.is_closed():
+            page.screenshot(path=PICTURES / f"{name}.png", **options)
+
+    def check_accessibility(self, page):
+        if not page.evaluate("'axe' in window"):
+            page.evaluate(Axe().axe_script)
+        found = page.evaluate(
+            "async runOnly => (await axe.run({ runOnly, resultTypes: ['violations'] })).violations", RULES
+        )
+        self.assertEqual([(fault["id"], fault["nodes"][0]["html"]) for fault in found], [])
+        wide = page.evaluate("document.documentElement.scrollWidth - innerWidth")
+        self.assertLessEqual(wide, 0, "the page is wider than the screen")
+
+    def expect_told(self, page, text):
+        expect(page.locator(".notice", has_text=text).last).to_be_visible()

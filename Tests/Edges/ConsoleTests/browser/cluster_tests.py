@@ -1,0 +1,141 @@
+"""Looking after a cluster, its bad days, and other clusters."""
+
+import tempfile
+
+from playwright.sync_api import expect
+
+from browser import BrowserTest, answer, press, thorough
+from servers import Cluster, Node, eventually, example
+
+
+class ClusterTests(BrowserTest):
+    def test_a_page_follows_its_instance_while_nodes_die_until_there_is_no_majority(self):
+        cluster = self.enterContext(Cluster())
+        leader = cluster.leader()
+        leader.client.deploy(example("order-process"))
+        instance = leader.client.start("order-process", orderId="1", total=5)
+        page = self.open(leader, f"instance/{instance}")
+
+        leader.kill()
+        self.expect_told(page, "You are at another one now.")
+        survivor = next(node for node in cluster.running() if page.url == f"{node.address}/#/instance/{instance}")
+        eventually(lambda: survivor.client.fail(instance, "after the kill") or True)
+        expect(page.locator("[data-element=Task_CheckStock]")).to_contain_class("has-incident")
+        self.go(page, "alarms")
+        alarm = page.locator(".alarm-list li").first
+        press(alarm, "Acknowledge")
+        answer(page, "Acknowledge", Comment="seen")
+        expect(page.locator(".alarm-list")).to_contain_text("acknowledged")
+        self.picture(page, "alarms-after-a-kill")
+        self.check_accessibility(page)
+
+        self.go(page, f"instance/{instance}")
+        next(node for node in cluster.running() if node is not survivor).kill()
+        expect(page.locator(".banner")).to_contain_text("no majority")
+        expect(page.locator(".message", has_text="after the kill").first).to_be_visible()
+        self.picture(page, "no-majority")
+
+        survivor.kill()
+        expect(page.locator(".cluster-light")).to_contain_text("Node does not answer")
+        expect(page.locator(".banner")).to_contain_text("As of")
+        for node in cluster.nodes:
+            node.launch()
+        expect(page.locator(".banner")).to_have_count(0)
+
+    def test_an_operator_moves_the_lead_rehearses_backs_up_and_plans_a_window(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        cluster = self.enterContext(Cluster(first=["--backup-dir", folder, "--backup-every", "never"]))
+        page = self.open(cluster.nodes[0], "cluster")
+
+        page.get_by_role("button", name="Have it lead").first.click()
+        answer(page, "Have it lead")
+        self.expect_told(page, "leads.")
+        self.go(page, "drills")
+        press(page, "Rehearse it")
+        answer(page, "Rehearse it")
+        expect(page.locator("tbody .sign")).to_have_text(["Succeeded"] * 3)
+        self.go(page, "cluster/backups")
+        press(page, "Back up now")
+        expect(page.locator("tbody tr")).to_have_count(1)
+        self.go(page, "cluster/log")
+        page.get_by_label("Contains").fill("backup")
+        expect(page.locator(".log li").first).to_contain_text("backup")
+        self.go(page, "alarms")
+        press(page, "Plan a maintenance window")
+        answer(page, "Plan a maintenance window", Alarms="node-3", From="2099-01-01T22:00", Comment="new disk")
+        silences = page.locator(".card", has_text="Silences")
+        expect(silences).to_contain_text("2099")
+        press(silences, "End it")
+        expect(silences).not_to_contain_text("2099")
+
+        self.go(page, "cluster")
+        press(page, "Add a node")
+        answer(page, "Add a node", Node="4", Address="127.0.0.1:9")
+        press(page.locator("tr", has_text="Learner"), "Remove")
+        answer(page, "Remove the node", Type="4")
+        self.expect_told(page, "Node 4 is removed.")
+
+    @thorough
+    def test_a_node_is_drained_and_a_group_is_added_and_moved(self):
+        cluster = self.enterContext(Cluster(count=4, groups=2))
+        page = self.open(cluster.nodes[0], "cluster/placement")
+        last = page.locator(".card", has_text="Replicas").locator("tbody tr").last
+
+        self.picture(page, "placement-of-several-groups")
+        self.check_accessibility(page)
+        press(page, "Pause moves")
+        press(page, "Resume moves")
+        press(last, "Drain")
+        answer(page, "Drain")
+        expect(last.locator("td").nth(2)).to_have_text("0")
+        press(last, "Stop draining")
+        answer(page, "Stop draining")
+        press(page, "Add groups")
+        answer(page, "Add groups", Groups="3")
+        expect(page.get_by_text("Serving", exact=True)).to_have_count(3)
+        expect(page.get_by_text("Every replica is where it belongs.")).to_be_visible()
+        page.get_by_role("button", name="Move", exact=True).first.click()
+        answer(page, "Move")
+
+        expect(page.locator("dialog")).to_have_count(0)
+        eventually(lambda: cluster.nodes[0].client.ask("GET", "/thalweg/v1/cluster/placement")["groups"][0]["isPinned"])
+
+    def test_another_cluster_is_added_steered_live_and_missed_when_it_is_gone(self):
+        far = self.enterContext(Node("--auth"))
+        near = self.enterContext(Node("--fleet-allow", far.address))
+        page = self.open(near, "fleet")
+        asked = []
+        page.on("request", lambda request: asked.append(request))
+
+        press(page, "Add a cluster")
+        answer(
+            page, "Add a cluster", Name="plant", Addresses="http://127.0.0.1:9", Token=far.client.token, Colour="Red"
+        )
+        expect(page.locator("dialog .problem")).to_contain_text("--fleet-allow")
+        answer(page, "Add a cluster", Addresses=far.address)
+        card = page.locator(".fleet-card", has_text="plant")
+        expect(card).to_contain_text("Cluster is sound")
+        card.get_by_role("link", name="plant").click()
+        expect(page.locator(".which-cluster [data-colour=red]")).to_have_text("plant")
+        self.go(page, "processes")
+        file = {"name": "a.bpmn", "mimeType": "text/xml", "buffer": example("one-task").encode()}
+        page.locator("input[type=file]").set_input_files(file)
+        self.expect_told(page, "deployed")
+        instance = far.client.start("one-task")
+        with page.expect_response(lambda reply: "events" in reply.request.headers.get("thalweg-request", "")) as stream:
+            self.go(page, f"instance/{instance}")
+        self.assertEqual(stream.value.status, 200)
+        press(page, "Cancel instance")
+        expect(page.locator("dialog .cluster-tag")).to_have_text("plant")
+        self.picture(page, "another-cluster")
+        answer(page, "Cancel instance")
+        expect(page.locator(".heading .sign")).to_have_text("Ended early")
+
+        self.assertEqual(near.client.search("process-definitions"), [])
+        self.assertTrue(all(request.url.startswith(near.address) for request in asked))
+        far.kill()
+        page.get_by_role("link", name="Back to the fleet").click()
+        expect(card).to_contain_text("cannot be reached")
+        press(card, "Remove")
+        answer(page, "Remove")
+        expect(card).to_have_count(0)

@@ -1,0 +1,322 @@
+"""What people do with processes and their instances, on a server that is alone."""
+
+from playwright.sync_api import expect
+
+from browser import MARKUP, BrowserTest, answer, press, thorough
+from servers import Node, eventually, example, model
+
+LOOP = model(
+    "wide",
+    '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="t"/><serviceTask id="t"><extensionElements>'
+    '<z:taskDefinition type="wide"/></extensionElements><multiInstanceLoopCharacteristics><extensionElements>'
+    '<z:loopCharacteristics inputCollection="=items"/></extensionElements></multiInstanceLoopCharacteristics>'
+    "</serviceTask>",
+)
+
+
+class WorkTests(BrowserTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(Node())
+        cls.api = cls.node.client
+        names = ["one-task", "order-process", "award-ceremony", "call", "message"]
+        cls.keys = cls.api.deploy(*map(example, names))
+
+    def with_incident(self):
+        instance = self.api.start("order-process", orderId="7", total=40, note=MARKUP)
+        self.api.fail(instance, f"No stock {MARKUP}")
+        return instance
+
+    def state(self, instance):
+        return self.api.ask("GET", f"/v2/process-instances/{instance}")["state"]
+
+    def test_an_instance_is_loaded_when_it_changes_and_not_in_between(self):
+        instance = self.api.start("order-process", orderId="8", total=1)
+        page = self.open(self.node, "about")
+        # No timer of the page ever comes, but those for news.
+        page.evaluate(
+            "{ const later = setTimeout; window.setTimeout = (call, time) => time < 9000 && later(call, time) }"
+        )
+        with page.expect_response("**/events?instance=*"):
+            self.go(page, f"instance/{instance}")
+        expect(page.locator("[data-element=Task_CheckStock]")).to_contain_class("is-active")
+
+        self.api.fail(instance, "late")
+
+        expect(page.locator("[data-element=Task_CheckStock]")).to_contain_class("has-incident")
+
+    def test_an_incident_is_resolved_after_a_variable_was_changed(self):
+        page = self.open(self.node, f"instance/{self.with_incident()}")
+        expect(page.locator(".message", has_text=MARKUP).first).to_be_visible()
+
+        press(page, "Edit total")
+        answer(page, "Save", Value="41")
+        expect(page.locator(".variables div", has_text="total").first).to_contain_text("41")
+        press(page, "Try again")
+
+        expect(page.locator(".card.is-bad, .has-incident")).to_have_count(0)
+
+    def test_the_second_of_two_who_resolve_an_incident_is_told_so(self):
+        instance = self.with_incident()
+        page = self.open(self.node, f"instance/{instance}")
+
+        def somebody_is_faster(route):
+            self.api.ask("POST", route.request.url.removeprefix(self.node.address), {})
+            route.continue_()
+
+        page.route("**/resolution", somebody_is_faster)
+        press(page, "Try again")
+
+        expect(page.locator(".notice.is-problem")).to_contain_text("in the meantime")
+        expect(page.locator(".card.is-bad")).to_have_count(0)
+
+    def test_many_instances_are_cancelled_only_when_their_number_was_typed(self):
+        self.api.deploy(example("one-task", "many"))
+        for _ in range(25):
+            self.api.start("many")
+        page = self.open(self.node, "instances?process=many")
+        press(page, "Save this view")
+        answer(page, "Save", Name="Too many")
+        self.go(page, "instances")
+        page.get_by_role("link", name="Too many").click()
+        expect(page.get_by_text("25 found")).to_be_visible()
+
+        page.get_by_label("Select all on this page").check()
+        press(page, "Cancel instances")
+        expect(page.get_by_role("button", name="Cancel 25 for good")).to_be_disabled()
+        answer(page, "Cancel 25 for good", Type="25")
+
+        expect(page.get_by_text("No instances match.")).to_be_visible()
+
+    def test_an_instance_is_started_by_a_form_and_its_numbers_keep_all_digits(self):
+        key = self.api.deploy(example("one-task", "form"))["form"]
+        self.api.start("form", number=1, name="Ada", isUrgent=False)
+        page = self.open(self.node, f"process/{key}")
+
+        press(page, "Start an instance")
+        answer(page, "Start an instance", Business="B-1", number="12345678901234567890", name="7", isUrgent="true")
+
+        expect(page.locator("h1")).to_have_text("B-1")
+        expect(page.locator(".variables code")).to_have_text(["true", '"7"', "12345678901234567890"])
+        press(page, "Edit number")
+        answer(page, "Save", Value="12345678901234567891")
+        expect(page.locator(".variables")).to_contain_text("12345678901234567891")
+
+    def test_an_instance_is_suspended_moved_migrated_cancelled_and_deleted(self):
+        self.api.deploy(example("order-process", "changed"))
+        instance = self.api.start("changed", orderId="9")
+        self.api.deploy(example("order-process", "changed").replace("Ship goods", "Send goods"))
+        page = self.open(self.node, f"instance/{instance}")
+
+        press(page, "Suspend")
+        press(page, "Resume")
+        page.locator("[data-element=Task_CheckStock]").click()
+        press(page, "Move elsewhere")
+        page.locator("[data-element=Task_ShipGoods]").click()
+        answer(page, "Do it")
+        expect(page.locator("[data-element=Task_ShipGoods]")).to_contain_class("is-active")
+        press(page, "Migrate")
+        answer(page, "Do it")
+        expect(page.locator(".outline-list")).to_contain_text("Send goods")
+        press(page, "Cancel instance")
+        answer(page, "Cancel instance")
+        press(page, "Delete instance")
+        answer(page, "Delete instance")
+
+        eventually(lambda: self.api.status("GET", f"/v2/process-instances/{instance}") == 404)
+
+    def test_versions_are_deployed_compared_and_deleted(self):
+        first = example("one-task", "versions")
+        self.api.deploy(first)
+        page = self.open(self.node, "processes")
+
+        def choose(text):
+            file = {"name": "v.bpmn", "mimeType": "text/xml", "buffer": text.encode()}
+            page.locator("input[type=file]").set_input_files(file)
+
+        choose(first.replace('type="work"', "").replace('targetRef="EndEvent_1"', 'targetRef="gone"'))
+        expect(page.get_by_role("alert")).to_contain_text("Task_Work")
+        expect(page.get_by_role("alert")).to_contain_text("gone")
+        choose(first.replace('type="work"', 'type="other"').replace("EndEvent_1", "End_2").replace('x="152"', 'x="90"'))
+        row = page.locator("tr", has_text="versions")
+        expect(row.locator("td").nth(2)).to_have_text("2")
+        row.locator(".row-link").click()
+        page.get_by_label("Show").first.select_option(label="Differences from v1")
+
+        expect(page.get_by_text("1 new, 2 changed, 1 gone")).to_be_visible()
+        expect(page.locator("[data-element=Task_Work][data-tone=changed]")).to_have_count(2)
+        press(page, "Delete version")
+        answer(page, "Delete version", Type="versions")
+        expect(row.locator("td").nth(2)).to_have_text("1")
+
+    def test_a_call_activity_opens_in_place_and_is_live_there(self):
+        instance = self.api.start("call")
+        called = self.api.search("process-instances", parentProcessInstanceKey=instance)[0]["processInstanceKey"]
+        page = self.open(self.node, f"instance/{instance}")
+
+        page.locator("[data-element=Activity_Call]").click()
+        expect(page.locator("[data-element=Task_Work]")).to_contain_class("is-active")
+        self.api.fail(called, "inside")
+
+        expect(page.locator("[data-element=Task_Work]")).to_contain_class("has-incident")
+
+    def test_the_tree_opens_a_loop_and_shows_its_first_instances(self):
+        self.api.deploy(LOOP)
+        page = self.open(self.node, f"instance/{self.api.start('wide', items=[0] * 40)}")
+
+        page.locator(".tree summary").click()
+
+        expect(page.locator(".tree .tree .sign")).to_have_count(30)
+        expect(page.locator(".tree .tree")).to_contain_text("The first 30 of 40.")
+        self.check_accessibility(page)
+
+    def test_incidents_whose_messages_differ_in_numbers_are_tried_again_together(self):
+        self.api.deploy(example("one-task", "numbers"))
+        for reason in ["Order 1 is gone*", "Order 2 is gone*", "No route"]:
+            self.api.fail(self.api.start("numbers"), reason)
+        page = self.open(self.node, "incidents?process=numbers")
+
+        press(page, "Try 2 again")
+        expect(page.locator("dialog")).to_contain_text("2 incidents are resolved")
+        answer(page, "Resolve 2")
+
+        expect(page.locator(".cause")).to_have_count(1)
+
+    def test_the_keyboard_leads_to_pages_and_through_a_diagram(self):
+        page = self.open(self.node, f"process/{self.keys['order-process']}")
+        page.locator("[data-element=StartEvent_OrderReceived]").focus()
+
+        page.keyboard.press("ArrowRight")
+        page.keyboard.press("Enter")
+        expect(page.locator("[data-element=Task_CheckStock]")).to_have_attribute("aria-pressed", "true")
+        page.keyboard.type("ga")
+
+        expect(page.locator("h1")).to_have_text("Alarms")
+
+    def test_an_enlarged_diagram_is_moved_by_its_small_picture_and_chosen_in_by_its_outline(self):
+        page = self.open(self.node, f"process/{self.keys['order-process']}")
+        for _ in range(4):
+            press(page, "Enlarge")
+        start = page.locator("[data-element=StartEvent_OrderReceived]")
+        before = start.bounding_box()["x"]
+
+        page.locator(".small-picture .spot").first.click(force=True)
+        page.locator(".outline-item", has_text="Order received").click()
+
+        expect(start).to_have_attribute("aria-pressed", "true")
+        self.assertGreater(start.bounding_box()["x"], before)
+
+    def test_a_task_is_claimed_and_completed(self):
+        instance = self.api.start("award-ceremony")
+        self.api.complete(instance, "collect-information", date="2027-03-01", city="Wien", guests=80)
+        self.api.complete(instance, "reserve-restaurant", restaurant="Anker", pricePerGuest=45)
+        self.api.complete(instance, "advertise-ceremony")
+        self.api.complete(instance, "send-invitations")
+        task = self.api.search("user-tasks", processInstanceKey=instance)[0]["userTaskKey"]
+        page = self.open(self.node, f"tasks/{task}")
+
+        press(page, "Claim")
+        answer(page, "Save", Name="ada")
+        expect(page.locator(".facts")).to_contain_text("ada")
+        press(page, "Complete")
+        answer(page, "Complete", Variables='{"registeredGuests": 70}')
+
+        self.expect_told(page, "The task is completed.")
+        self.assertEqual(self.api.ask("GET", f"/v2/user-tasks/{task}")["state"], "COMPLETED")
+
+    def test_a_message_and_a_signal_reach_who_waits_and_a_job_gets_retries(self):
+        event = '<startEvent id="s"><signalEventDefinition signalRef="go"/></startEvent>'
+        self.api.deploy(model("signalled", event).replace("<process", '<signal id="go" name="go"/><process'))
+        waiting, working = self.api.start("message", key="k-1"), self.api.start("one-task")
+        page = self.open(self.node, "messages")
+
+        press(page.locator("tr", has_text="k-1"), "Send it")
+        answer(page, "Publish a message")
+        expect(page.locator(".card", has_text="have arrived")).to_contain_text("k-1")
+        press(page, "Broadcast a signal")
+        answer(page, "Broadcast a signal", Name="go")
+        self.expect_told(page, "on its way")
+        self.go(page, "jobs?type=work")
+        expect(page.locator(".bars .name", has_text="work")).to_be_visible()
+        press(page.locator("tr", has_text=working), "Set retries")
+        answer(page, "Save", Retries="9")
+        self.expect_told(page, "are set")
+
+        self.assertEqual(self.state(waiting), "COMPLETED")
+        self.assertTrue(self.api.search("process-instances", processDefinitionId="signalled"))
+        self.assertEqual(self.api.search("jobs", processInstanceKey=working)[0]["retries"], 9)
+
+    def test_a_model_with_broken_coordinates_is_laid_out(self):
+        broken = example("one-task", "broken").replace('x="240" y="80" width="100"', 'x="NaN" y="1e999" width="-5"')
+        page = self.open(self.node, f"process/{self.api.deploy(broken)['broken']}")
+
+        boxes = [
+            page.locator(f"[data-element={id}]").bounding_box() for id in ["StartEvent_1", "Task_Work", "EndEvent_1"]
+        ]
+
+        self.assertTrue(all(a["x"] + a["width"] < b["x"] for a, b in zip(boxes, boxes[1:])), boxes)
+
+    def test_ten_megabytes_of_variables_are_shown_by_their_beginnings(self):
+        # No request may have more than 4 MiB.
+        instance = self.api.start("one-task")
+        for name in "abcde":
+            self.api.ask("PUT", f"/v2/element-instances/{instance}/variables", {"variables": {name: "x" * 2_000_000}})
+
+        page = self.open(self.node, f"instance/{instance}")
+
+        expect(page.locator(".variables dt")).to_have_count(5)
+        self.assertLess(page.evaluate("document.body.textContent.length"), 100_000)
+        press(page, "Edit a")
+        expect(page.locator("dialog .problem")).to_be_visible()
+        expect(page.get_by_role("button", name="Save")).to_be_disabled()
+
+    def test_a_hidden_tab_asks_nothing_and_catches_up_after_an_hour(self):
+        instance = self.api.start("one-task")
+        page = self.open(self.node, "about")
+        page.clock.install()
+        with page.expect_request("**/events?*") as stream:
+            self.go(page, f"instance/{instance}")
+        show = """isHidden => { Object.defineProperty(document, 'hidden', { value: isHidden, configurable: true });
+            document.dispatchEvent(new Event('visibilitychange')) }"""
+
+        with page.expect_event("requestfailed", lambda request: request == stream.value):
+            page.evaluate(show, True)
+        page.clock.fast_forward("01:00:00")
+        self.api.complete(instance)
+        page.evaluate(show, False)
+
+        expect(page.locator(".heading .sign")).to_have_text("Completed")
+        expect(page.locator(".banner")).to_have_count(0)
+
+    @thorough
+    def test_an_instance_with_a_hundred_thousand_elements_is_shown(self):
+        node = self.enterContext(Node("--instance-burst", "1000000", "--instance-budget", "1000000"))
+        node.client.deploy(LOOP)
+        instance = node.client.start("wide", items=[0] * 100_000)
+
+        page = self.open(node, f"instance/{instance}")
+
+        expect(page.locator(".badge-active")).to_have_text("100k", timeout=300_000)
+        self.assertLess(page.evaluate("document.querySelectorAll('*').length"), 3_000)
+
+    @thorough
+    def test_a_tab_that_is_open_for_eight_hours_does_not_grow(self):
+        page = self.open(self.node, "about")
+        page.clock.install()
+        tools = page.context.new_cdp_session(page)
+
+        def size_after(hours):
+            for _ in range(hours * 4):
+                instance = self.api.start("one-task")
+                for path in ["", "instances", f"instance/{instance}", "cluster/log"]:
+                    self.go(page, path)
+                    page.clock.fast_forward("03:45")
+                self.api.complete(instance)
+            self.go(page, "about")
+            tools.send("HeapProfiler.collectGarbage")
+            return tools.send("Memory.getDOMCounters") | tools.send("Runtime.getHeapUsage")
+
+        early, late = size_after(2), size_after(6)
+
+        for name, slack in [("nodes", 200), ("jsEventListeners", 20), ("usedSize", 1_500_000)]:
+            self.assertLess(late[name], early[name] + slack, name)
