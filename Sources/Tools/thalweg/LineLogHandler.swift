@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Glibc
+import HTTPAPI
 import Logging
 
 /// Writes one line per message to standard error: time, level, text, then the metadata as `key=value`.
@@ -19,6 +20,9 @@ struct LineLogHandler: LogHandler {
         var time, level, logger, message: String
         var fields: [String: String]
     }
+
+    /// For administrators who have no shell on this machine.
+    static let recent = RecentLog()
 
     let label: String
     let format: Format
@@ -49,6 +53,7 @@ struct LineLogHandler: LogHandler {
         )
         // One line is one message: whatever is logged cannot pretend to be another.
         var bytes = Array(line(of: entry).utf8.map { $0 < 32 ? 32 : $0 })
+        Self.recent.add(bytes)
         bytes.append(UInt8(ascii: "\n"))
         _ = write(STDERR_FILENO, bytes, bytes.count)
     }

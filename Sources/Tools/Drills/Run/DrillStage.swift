@@ -82,6 +82,7 @@ final class DrillStage: Sendable {
         settings.isCluster = scenario.nodes > 1 && !kinds.contains(.grow)
         settings.olderExecutable = options.olderExecutable
         settings.serveOptions = scenario.serveOptions
+        settings.isWatched = options.stays
         settings.groups = scenario.groups
         settings.sites = scenario.sitesOfNodes
         if !settings.isCluster, scenario.groups > 1 { settings.serveOptions += ["--groups", "\(scenario.groups)"] }
