@@ -55,8 +55,9 @@ struct RouteManual: Sendable {
 
     /// By the full name of the route. The tables name routes as `RouteNeed`'s do.
     static let all = Dictionary(
-        uniqueKeysWithValues: [resources, instances, batches, work, settings, identities, server, cluster, alarms]
-            .joined().map { (Route.fullName($0.key), $0.value) }
+        uniqueKeysWithValues: [
+            resources, instances, batches, work, settings, identities, server, cluster, alarms, console,
+        ].joined().map { (Route.fullName($0.key), $0.value) }
     )
 }
 
