@@ -36,6 +36,9 @@ final class ClientPool {
         self.watched[client].events = Int16(POLLIN | POLLOUT)
     }
 
+    /// Ends all connections, and with them the requests that still wait.
+    func finish() { for connection in self.connections { connection.finish() } }
+
     /// Waits for answers, at most this long, and gives each to `handle`, which may send the client's next request.
     func poll(milliseconds: Int32, _ handle: (Answer) throws -> Void) throws {
         try Interruption.check()

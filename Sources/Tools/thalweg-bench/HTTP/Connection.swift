@@ -46,6 +46,13 @@ final class Connection {
 
     deinit { close(self.descriptor) }
 
+    /// Says that no more requests come, and waits until the server has closed its side, too.
+    func finish() {
+        shutdown(self.descriptor, Int32(SHUT_WR))
+        var rest = [UInt8](repeating: 0, count: 4_096)
+        while recv(self.descriptor, &rest, rest.count, 0) > 0 {}
+    }
+
     /// Sends a request; returns whether the kernel took all of it. The rest goes with `flush`.
     func send(_ request: [UInt8], isWaiting: Bool) throws -> Bool {
         self.output = request

@@ -145,6 +145,8 @@ final class InstanceLoad {
             let text = "\(self.createdCount) created, \(self.completedCount) completed"
             if try watch.check(finishedRequests: finished, text) { try everySecond() }
         }
+        // Or the last activations might take jobs of the next load along, until their timeout.
+        self.pool.finish()
         return self.result
     }
 
