@@ -184,7 +184,7 @@ import Testing
             #expect(
                 seen.first.map(String.init)
                     == "serve --data \(cluster.dataFolder(node)) --port \(node.httpPort) --log-level info "
-                    + "--stop-at-end-of-input"
+                    + "--console-url http://127.0.0.1:\(node.httpPort) --stop-at-end-of-input"
             )
             #expect(seen.last == "124")
         }
