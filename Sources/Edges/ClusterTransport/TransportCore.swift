@@ -168,7 +168,7 @@ final class TransportCore {
             // The refused one reads this too, and could pass for the other with the whole identifier.
             throw Refusal(
                 .duplicateNode,
-                "Expected node \(node) with the data folder \(Identity.shown(known, limit: 8))…, but got one with "
+                "Expected node \(node) with the data folder \(Identity.shown(known, limit: 8))..., but got one with "
                     + "\(Identity.shown(directory)): it was formatted anew, or two nodes have the same identifier; a "
                     + "node that lost its disk must not come back under its old one: run 'thalweg cluster remove "
                     + "\(node)', then let it join as a new node with 'thalweg cluster join'"

@@ -135,7 +135,7 @@ import Testing
 
         Self.dial(stranger, first, as: 1)
 
-        await stranger.recorder.waitForLog("Connection refused", "data folder 01234567…, but")
+        await stranger.recorder.waitForLog("Connection refused", "data folder 01234567..., but")
         await first.transport.stop()
         await stranger.transport.stop()
     }
