@@ -37,18 +37,19 @@ final class ChangeReader: Sendable {
         let saved = runner.view.withLock { $0.durableAppliedIndex }
         return try state.withLock { state in
             let isContinued = state.position == after
+            let replay = EntryReplay(catalogue: .installed)
             state.position = nil
             if !isContinued {
                 // Rows that were made since the last save cannot be looked up.
                 state.tally = ChangeTally()
                 let compacted = try base.log.status(of: runner.group).snapshot.index
-                try visit(after: max(saved, compacted), through: after) { payload in
-                    try BatchEntry.decode(payload, by: .installed, event: { state.tally.note($0) })
+                try visit(after: max(saved, compacted), through: after) { entry in
+                    try replay.visitEvents(of: entry) { state.tally.note($0) }
                     state.tally.dropRound()
                 }
             }
-            try visit(after: after, through: through) { payload in
-                try BatchEntry.decode(payload, by: .installed, event: { state.tally.note($0) })
+            try visit(after: after, through: through) { entry in
+                try replay.visitEvents(of: entry) { state.tally.note($0) }
             }
             var round = ChangeRound(group: runner.group, after: after, through: through)
             try state.tally.fill(&round) { try pool?.row($0, key: $1) }
@@ -57,8 +58,7 @@ final class ChangeReader: Sendable {
         }
     }
 
-    /// Gives the payloads of the entries that have events.
-    private func visit(after: LogIndex, through: LogIndex, _ body: ([UInt8]) throws -> Void) throws {
+    private func visit(after: LogIndex, through: LogIndex, _ body: (LogEntry) throws -> Void) throws {
         var (position, bytes) = (after, 0)
         while position < through {
             guard bytes < Self.bytesPerVisit else { throw NodeFailure("too much has changed") }
@@ -68,9 +68,7 @@ final class ChangeReader: Sendable {
                 through: through,
                 maxBytes: Self.bytesPerRead
             )
-            for entry in entries where entry.kind == .normal {
-                if !entry.payload.isEmpty, !MarkerEntry.isMarker(entry.payload) { try body(entry.payload) }
-            }
+            try entries.forEach(body)
             bytes += entries.reduce(0) { $0 + $1.payload.count }
             position = entries.last?.index ?? through
         }

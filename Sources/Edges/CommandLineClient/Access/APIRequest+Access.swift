@@ -2,6 +2,9 @@ import JSON
 
 /// The requests for users, rights and tenants.
 extension APIRequest {
+    /// Asks who is logged in.
+    static let ownAccount = APIRequest(.get, "authentication", "me", about: "your account")
+
     /// A request to the path with these segments, each percent-encoded.
     init(_ method: Method, _ segments: String..., root: String = standardRoot, body: JSONFields? = nil, about: String) {
         let path = segments.map { "/" + $0.utf8.map(Self.encoded).joined() }.joined()

@@ -60,7 +60,7 @@ struct WhoAmICommand: AsyncParsableCommand {
 
     func run() async throws {
         try await self.common.perform { session in
-            let me = try await session.connection.send(APIRequest(.get, "authentication", "me", about: "your account"))
+            let me = try await session.connection.send(.ownAccount)
             let lists = ["roles", "groups", "tenants"].map { name in
                 let ids = (me.member(name)?.arrayValue ?? []).map { $0.stringValue ?? $0.text("tenantId") }
                 return "\(name): \(ids.isEmpty ? "none" : ids.joined(separator: ", "))"

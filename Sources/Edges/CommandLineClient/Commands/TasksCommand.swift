@@ -101,8 +101,7 @@ struct TasksClaimCommand: AsyncParsableCommand {
                     "Expected a login; without one use: thalweg tasks assign KEY --user NAME --keep"
                 )
             }
-            let me = APIRequest(.get, "authentication", "me", about: "your account")
-            let user = try await session.connection.send(me).text("username")
+            let user = try await session.connection.send(.ownAccount).text("username")
             try await session.connection.send(.assignUserTask(self.key.text, user: user, allowOverride: false))
             try session.confirm("userTaskKey", self.key, "assigned", "user task \(self.key) assigned to \(user)")
         }

@@ -66,8 +66,7 @@ enum EventRoutes {
 extension Response {
     /// A stream of server-sent events, which neither browsers nor proxies are to keep.
     static func events(_ feed: @escaping @Sendable (_ write: @Sendable (String) -> Void) async -> Void) -> Response {
-        let fields = [("Cache-Control", "no-store"), ("X-Accel-Buffering", "no")]
-        var response = Response(status: 200, contentType: "text/event-stream", fields: fields)
+        var response = Response(status: 200, contentType: "text/event-stream", fields: [("X-Accel-Buffering", "no")])
         response.feed = feed
         return response
     }

@@ -109,7 +109,6 @@ enum FleetRoutes {
         let mediaType = Self.mediaTypes.first { $0 == reply.mediaType } ?? "text/plain; charset=utf-8"
         var response = Response.bytes(try await reply.body(), contentType: mediaType)
         response.status = reply.status
-        response.fields = [("Cache-Control", "no-store"), ("X-Content-Type-Options", "nosniff")]
         return response
     }
 

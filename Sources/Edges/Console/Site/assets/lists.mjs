@@ -1,7 +1,8 @@
 // What pages with long lists are made of: tabs, filters, further pages.
 
 import { h } from './element.mjs';
-import { field } from './parts.mjs';
+import { count } from './figures.mjs';
+import { field, moment, stateSign } from './parts.mjs';
 import { linkTo, linkWith } from './route.mjs';
 import { t } from './text.mjs';
 
@@ -83,4 +84,12 @@ export const instanceColumn = () => ({
 export const codeColumn = (title, name) => ({
     title,
     cell: item => (item[name] ? h('code', null, item[name]) : '–'),
+});
+
+/** The columns that every table of jobs has. */
+export const jobColumns = now => ({
+    state: { title: t('column.state'), kind: 'narrow', cell: job => stateSign(job.state, 'job') },
+    worker: { title: t('column.worker'), cell: job => job.worker || '–' },
+    retries: { title: t('column.retries'), kind: 'number', cell: job => count(job.retries) },
+    changed: { title: t('column.changed'), cell: job => moment(job.lastUpdateTime, now) },
 });

@@ -1,7 +1,8 @@
 // The cards of the instance page.
 
 import { h } from '../element.mjs';
-import { count, duration, total } from '../figures.mjs';
+import { duration, total } from '../figures.mjs';
+import { jobColumns } from '../lists.mjs';
 import { advice, button, card, moment, nothing, stateSign, table, word } from '../parts.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
@@ -96,6 +97,7 @@ export function waits({ now }, data) {
 }
 
 export function jobs({ now }, data) {
+    const shared = jobColumns(now);
     return card(
         t('jobs.title'),
         table({
@@ -104,14 +106,14 @@ export function jobs({ now }, data) {
             key: job => job.jobKey,
             empty: t('jobs.none'),
             columns: [
-                { title: t('column.state'), kind: 'narrow', cell: job => stateSign(job.state, 'job') },
+                shared.state,
                 {
                     title: t('column.type'),
                     cell: job => [h('code', null, job.type), h('small', null, ` ${nameOf(data, job.elementId)}`)],
                 },
-                { title: t('column.worker'), cell: job => job.worker || '–' },
-                { title: t('column.retries'), kind: 'number', cell: job => count(job.retries) },
-                { title: t('column.changed'), cell: job => moment(job.lastUpdateTime, now) },
+                shared.worker,
+                shared.retries,
+                shared.changed,
             ],
         }),
     );

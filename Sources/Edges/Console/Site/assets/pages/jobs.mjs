@@ -6,7 +6,7 @@ import { h } from '../element.mjs';
 import { count, duration, total } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import * as lists from '../lists.mjs';
-import { card, choice, columns, heading, moment, nothing, stateSign, table } from '../parts.mjs';
+import { card, choice, columns, heading, moment, nothing, table } from '../parts.mjs';
 import { mayOnInstances, seesInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
@@ -107,6 +107,7 @@ function view(console) {
     const { data, route, now } = console;
     const isChangeable = job => !job.endTime && mayOnInstances(console, 'UPDATE', job.processDefinitionId);
     const options = Object.keys(states).map(name => [name, t(`jobs.${name}`)]);
+    const shared = lists.jobColumns(now);
     return [
         heading({ title: t('page.jobs'), below: t('jobs.hint', { number: sampleSize }) }),
         columns([backlog(data.waiting, now)], [workers(console)]),
@@ -122,13 +123,13 @@ function view(console) {
             key: job => job.jobKey,
             empty: t('jobs.none'),
             columns: [
-                { title: t('column.state'), kind: 'narrow', cell: job => stateSign(job.state, 'job') },
+                shared.state,
                 lists.codeColumn(t('column.type'), 'type'),
                 lists.instanceColumn(),
-                { title: t('column.worker'), cell: job => job.worker || '–' },
+                shared.worker,
                 { title: t('column.message'), cell: job => h('span', { class: 'message' }, job.errorMessage ?? '–') },
-                { title: t('column.retries'), kind: 'number', cell: job => count(job.retries) },
-                { title: t('column.changed'), cell: job => moment(job.lastUpdateTime, now) },
+                shared.retries,
+                shared.changed,
                 lists.actionsColumn(job => isChangeable(job) && formButton(console, retriesForm(job))),
             ],
         }),
