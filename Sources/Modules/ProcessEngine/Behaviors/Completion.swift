@@ -112,11 +112,7 @@ extension Execution {
                 ? holding.isEmpty : active.model.flows[$0].condition == nil || holding.contains($0)
         }
         if taken.isEmpty, !outgoing.isEmpty {
-            throw StepFailure(
-                type: .condition,
-                message: "Expected a flow out of '\(active.element.id)' whose condition holds, or a default flow, "
-                    + "but there is none"
-            )
+            throw noFlow(outOf: active)
         }
         return taken
     }
@@ -134,7 +130,7 @@ extension Execution {
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected the condition of flow '\(flow.id)' to be a BOOLEAN, but got \(other.typeName)"
+                message: "Expected the condition of flow '\(flow.id)' to be a BOOLEAN, but got \(origin(of: other))"
             )
         }
     }

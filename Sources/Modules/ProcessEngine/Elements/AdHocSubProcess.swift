@@ -48,7 +48,7 @@ extension Execution {
             throw StepFailure(
                 type: .extractValue,
                 message: "Expected the active elements of '\(active.element.id)' to be a LIST of at most "
-                    + "\(environment.limits.loopRowsPerStep) ids, but got \(value.typeName)"
+                    + "\(environment.limits.loopRowsPerStep) ids, but got \(origin(of: value))"
             )
         }
         return try items.map { item in

@@ -15,11 +15,7 @@ struct ExclusiveGatewayBehavior: ElementBehavior {
         }
         if let fallback = active.element.defaultFlow { return [fallback] }
         if outgoing.isEmpty { return [] }
-        throw StepFailure(
-            type: .condition,
-            message: "Expected a flow out of '\(active.element.id)' whose condition holds, or a default flow, "
-                + "but there is none"
-        )
+        throw execution.noFlow(outOf: active)
     }
 }
 

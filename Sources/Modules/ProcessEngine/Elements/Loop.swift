@@ -80,7 +80,7 @@ extension Execution {
                 throw StepFailure(
                     type: .extractValue,
                     message: "Expected the input collection of '\(active.element.id)' to be a LIST of at most "
-                        + "\(limits.loopInstances) items, but got \(value.typeName)"
+                        + "\(limits.loopInstances) items, but got \(origin(of: value))"
                 )
             }
             let texts = items.map { LoopItem(VariableConversion.json(of: $0)) }
@@ -202,7 +202,7 @@ extension Execution {
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a BOOLEAN, but got \(other.typeName)"
+                message: "Expected \(what) of '\(active.element.id)' to be a BOOLEAN, but got \(origin(of: other))"
             )
         }
     }

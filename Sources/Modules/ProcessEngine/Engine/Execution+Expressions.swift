@@ -66,7 +66,9 @@ extension Execution {
         overlay: [TextID: FEELValue] = [:]
     ) throws -> FEELValue {
         switch expression {
-        case .literal(let text): return .string(text)
+        case .literal(let text):
+            lastEvaluation = nil
+            return .string(text)
         case .feel(let source):
             let parsed = try active.instance.process.expression(source)
             let lookup = VariableLookup(
@@ -86,8 +88,36 @@ extension Execution {
                 )
             }
             if let failure = lookup.failure { throw failure }
+            lastEvaluation = (source, result.warnings)
             return result.value
         }
+    }
+
+    /// For the message of a failure: the type of the value that was evaluated last, and how it came about.
+    func origin(of value: FEELValue) -> String { value.typeName + lastOrigin }
+
+    /// Names the expression that was evaluated last and what it lacked, such as a variable; empty for plain text.
+    var lastOrigin: String {
+        guard let (source, warnings) = lastEvaluation else { return "" }
+        return " from \(Self.quoted(source))" + (warnings.first.map { ": \($0.prefix(200))" } ?? "")
+    }
+
+    /// None of the flows out of an element can be taken.
+    func noFlow(outOf active: ActiveElement) -> StepFailure {
+        let conditions = active.element.outgoing.compactMap { index -> String? in
+            if case .feel(let source)? = active.model.flows[index].condition { Self.quoted(source) } else { nil }
+        }
+        let named = (conditions.prefix(5) + (conditions.count > 5 ? ["…"] : [])).joined(separator: ", ")
+        return StepFailure(
+            type: .condition,
+            message: "Expected a flow out of '\(active.element.id)' whose condition holds, or a default flow, "
+                + "but there is none" + (named.isEmpty ? "" : "; these are false: \(named)")
+        )
+    }
+
+    private static func quoted(_ source: String) -> String {
+        let text = source[...].trimmingSpaces()
+        return "'\(text.prefix(200))\(text.count > 200 ? "…" : "")'"
     }
 
     /// Evaluates what a client asks for.
@@ -150,6 +180,7 @@ extension Execution {
         process: CompiledProcess,
         variables: FEELContext = FEELContext()
     ) throws -> FEELValue {
+        lastEvaluation = nil
         switch expression {
         case .literal(let text): return .string(text)
         case .feel(let source):
@@ -208,7 +239,7 @@ extension Execution {
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a STRING, but got \(other.typeName)"
+                message: "Expected \(what) of '\(active.element.id)' to be a STRING, but got \(origin(of: other))"
             )
         }
     }
@@ -230,7 +261,7 @@ extension Execution {
         guard let number, let narrow = Int32(exactly: number) else {
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a NUMBER, but got \(value.typeName)"
+                message: "Expected \(what) of '\(active.element.id)' to be a NUMBER, but got \(origin(of: value))"
             )
         }
         return narrow
@@ -250,7 +281,7 @@ extension Execution {
             throw StepFailure(
                 type: .extractValue,
                 message: "Expected the correlation key of '\(active.element.id)' to be a STRING or a NUMBER, "
-                    + "but got \(other.typeName)"
+                    + "but got \(origin(of: other))"
             )
         }
     }

@@ -82,7 +82,7 @@ extension Execution {
     ) -> StepFailure {
         StepFailure(
             type: .extractValue,
-            message: "Expected \(what) of '\(active.element.id)' to be \(expected), but got \(value.typeName)"
+            message: "Expected \(what) of '\(active.element.id)' to be \(expected), but got \(origin(of: value))"
         )
     }
 }

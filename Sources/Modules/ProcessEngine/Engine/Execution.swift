@@ -30,6 +30,8 @@ package final class Execution {
     /// Steps of instances taken, and steps of the expressions in them.
     private var stepCount = 0
     var expressionSteps = 0
+    /// The expression of an element that was evaluated last, and what was amiss in it; nil if it was plain text.
+    var lastEvaluation: (source: String, warnings: [String])?
     /// Variables that were written in the step at hand, by instance, and conditions that hold when the wait begins.
     var variableChanges: [Key: [VariableChange]] = [:]
     var conditionsToAsk: [Key] = []

@@ -87,7 +87,8 @@ struct TimerEvent: AwaitedEvent, ResumableEvent {
                 rules: execution.environment.timeZoneRules
             )
         } catch let fault as TimerSchedule.Fault {
-            throw StepFailure(type: .extractValue, message: "Timer of '\(element.id)': \(fault.message)")
+            let message = "Timer of '\(element.id)': \(fault.message)\(execution.lastOrigin)"
+            throw StepFailure(type: .extractValue, message: message)
         }
     }
 }
