@@ -7,10 +7,11 @@ enum FolderSettling {
     private static let depthLimit = 5
 
     /// Syncs all files and folders; what is on the device already costs next to nothing.
+    /// - Parameter keepsCached: false takes the files out of the system's cache, too.
     /// - Throws: `DataFolderError` if the device refuses.
-    static func settle(_ folder: String) throws { try settle(folder, depth: 0) }
+    static func settle(_ folder: String, keepsCached: Bool = true) throws { try settle(folder, keepsCached, depth: 0) }
 
-    private static func settle(_ path: String, depth: Int) throws {
+    private static func settle(_ path: String, _ keepsCached: Bool, depth: Int) throws {
         guard depth <= depthLimit else { return }
         guard let stream = opendir(path) else {
             // Not a folder of ours, such as `lost+found`.
@@ -26,15 +27,15 @@ enum FolderSettling {
             var facts = stat()
             guard lstat("\(path)/\(name)", &facts) == 0 else { continue }
             switch facts.st_mode & S_IFMT {
-            case S_IFDIR: try settle("\(path)/\(name)", depth: depth + 1)
-            case S_IFREG: try synchronize("\(path)/\(name)", O_RDONLY)
+            case S_IFDIR: try settle("\(path)/\(name)", keepsCached, depth: depth + 1)
+            case S_IFREG: try synchronize("\(path)/\(name)", O_RDONLY, keepsCached: keepsCached)
             default: continue
             }
         }
         try synchronize(path, O_RDONLY | O_DIRECTORY)
     }
 
-    private static func synchronize(_ path: String, _ flags: Int32) throws {
+    private static func synchronize(_ path: String, _ flags: Int32, keepsCached: Bool = true) throws {
         let descriptor = open(path, flags | O_CLOEXEC)
         guard descriptor >= 0 else {
             if errno == EACCES || errno == ENOENT { return }
@@ -47,5 +48,6 @@ enum FolderSettling {
                     + "fails, look at the kernel's messages"
             )
         }
+        if !keepsCached { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED) }
     }
 }

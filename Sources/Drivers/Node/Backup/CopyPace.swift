@@ -34,7 +34,9 @@ final class CopyPace: Sendable {
         }
         guard bytes >= Self.stepBytes else { return }
         progress(bytes)
-        try FolderSettling.settle(folder)
+        // Nobody reads a backup soon. In the cache it would push out what the node needs, and to get fresh pages for it
+        // took more processor time than all the rest of the copy.
+        try FolderSettling.settle(folder, keepsCached: false)
         try data.checkReserve(writingTo: folder)
         try rest(seconds: Double(bytes) / Double(bytesPerSecond) - start.duration(to: .now) / .seconds(1))
         step.withLock { $0 = (0, .now) }

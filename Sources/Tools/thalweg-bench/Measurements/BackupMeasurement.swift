@@ -90,6 +90,9 @@ struct BackupMeasurement {
         let restore = [launcher.executable, "restore", "--from", source, "--until", backup.text("time"), "--data"]
         // The folders of the groups; the copy is spared the log.
         let copy = #"mkdir "$1" && cp --recursive --reflink=never "$0"/[0-9]* "$1" && find "$1" -exec sync {} +"#
+        // Otherwise the first copy would have to read from the disk, and the restore would not.
+        let read = #"find "$0" -type f -exec cat {} + >/dev/null"#
+        try CommandResult.require(["sh", "-c", read, source], seconds: Self.limitSeconds)
         var (copies, restores, bytes) = ([Double](), [Double](), 0)
         for round in 1...self.rounds {
             Progress.line("\(id): round \(round) of \(self.rounds)")
