@@ -51,6 +51,7 @@ let package = Package(
         .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
+        .package(url: "https://github.com/vapor/jwt-kit", exact: "5.7.1"),
     ],
     targets: [
         // C libraries of the system.
@@ -192,7 +193,7 @@ let package = Package(
         .target(
             name: "Authentication",
             dependencies: [
-                "COpenSSL", "Hashing", "JSON", logging, nioCore,
+                "COpenSSL", "Hashing", "JSON", logging, nioCore, .product(name: "JWTKit", package: "jwt-kit"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
             ],
             path: "Sources/Edges/Authentication",

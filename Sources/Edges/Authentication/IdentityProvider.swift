@@ -6,7 +6,7 @@ package import Logging
 import NIOCore
 import Synchronization
 
-/// Checks the tokens of an OpenID Connect provider (decision 94). Its keys are fetched when they are first needed, so a
+/// Checks the tokens of an OpenID Connect provider (decision 116). Its keys are fetched when they are first needed, so a
 /// provider that is away does not keep a node from starting.
 package final class IdentityProvider: Sendable {
     package struct Settings: Sendable {
@@ -26,7 +26,7 @@ package final class IdentityProvider: Sendable {
     }
 
     private struct State {
-        var keys: [SigningKey] = []
+        var keys: [SigningKey.Verifier] = []
         var lastFetch: (time: ContinuousClock.Instant, task: Task<Void, Never>)?
         /// Tokens whose signatures were right, by digest.
         var verified: [String: ProviderClaims] = [:]
@@ -60,7 +60,7 @@ package final class IdentityProvider: Sendable {
         if let claims = state.withLock({ $0.verified[digest] }) { return claims }
         guard let token = WebToken(text) else { throw .invalid("it is malformed") }
         let claims = try ProviderClaims(token, digest: digest, settings)
-        if !state.withLock({ $0.keys.contains { token.keyID == nil || $0.id == token.keyID } }) {
+        if !state.withLock({ $0.keys.contains(where: token.mayBeSigned) }) {
             await fetch(ifOlderThan: Self.refresh.soonest).value
         }
         let keys = state.withLock { $0.keys }
@@ -68,7 +68,7 @@ package final class IdentityProvider: Sendable {
         guard isSigned else { throw .invalid("it is not signed with a key of the issuer") }
         state.withLock { state in
             if state.verified.count >= Self.verifiedLimit { state.verified = [:] }
-            if state.keys == keys { state.verified[digest] = claims }
+            if state.keys.map(\.key) == keys.map(\.key) { state.verified[digest] = claims }
         }
         return claims
     }
@@ -85,10 +85,13 @@ package final class IdentityProvider: Sendable {
     /// If it fails, the keys that are known stay in use.
     private func loadKeys() async {
         do {
-            let keys = SigningKey.all(in: try await keyDocument())
-            guard !keys.isEmpty else { throw ProviderFailure.invalid("the key set has no usable RSA or EC key") }
+            var keys: [SigningKey.Verifier] = []
+            for key in SigningKey.all(in: try await keyDocument()) {
+                if let verifier = await key.verifier() { keys.append(verifier) }
+            }
+            guard !keys.isEmpty else { throw ProviderFailure.invalid("the key set has no usable key for signatures") }
             state.withLock { state in
-                if state.keys != keys { (state.keys, state.verified) = (keys, [:]) }
+                if state.keys.map(\.key) != keys.map(\.key) { (state.keys, state.verified) = (keys, [:]) }
             }
         } catch {
             logger.error("cannot load the keys of the identity provider", metadata: ["error": "\(error)"])

@@ -111,7 +111,7 @@ enum Project {
         // Checks passwords and tokens, and fetches the keys of an identity provider.
         "Authentication": Rule(
             ours: ["COpenSSL", "Hashing", "JSON"],
-            others: ["AsyncHTTPClient", "Logging", "NIOCore"]
+            others: ["AsyncHTTPClient", "JWTKit", "Logging", "NIOCore"]
         ),
         // Who is down, which alarms that raises, and who is told.
         "Health": Rule(ours: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"], isPure: true),

@@ -18,8 +18,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import jwt
 from camunda_orchestration_sdk import CamundaClient, NullLogger, errors, models
 from cryptography.hazmat.primitives import serialization
-from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from jwt.algorithms import ECAlgorithm, RSAAlgorithm
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
+from jwt.algorithms import ECAlgorithm, OKPAlgorithm, RSAAlgorithm
 from jwt.utils import base64url_encode
 
 SERVER, ISSUER, PASSWORD, API_TOKEN, MODEL = sys.argv[1:]
@@ -27,7 +27,21 @@ KEYS = {
     "RS256": rsa.generate_private_key(65537, 2048),
     "ES256": ec.generate_private_key(ec.SECP256R1()),
     "ES384": ec.generate_private_key(ec.SECP384R1()),
+    "ES512": ec.generate_private_key(ec.SECP521R1()),
+    "PS256": rsa.generate_private_key(65537, 2048),
+    "EdDSA": ed25519.Ed25519PrivateKey.generate(),
 }
+WEAK = rsa.generate_private_key(65537, 1024)
+# Keys that are none: they must neither end the server nor spoil the others.
+BROKEN = [
+    {"kty": "RSA", "n": "AA", "e": "AA"},
+    {"kty": "RSA", "n": "_" * 342, "e": "AA"},
+    {"kty": "RSA", "n": "!", "e": "AQAB"},
+    {"kty": "EC", "crv": "P-256", "x": "A" * 43, "y": "A" * 43},
+    {"kty": "EC", "crv": "P-384", "x": "AA", "y": "AA"},
+    {"kty": "OKP", "crv": "Ed25519", "x": "AA"},
+    {"kty": "oct", "k": "c2VjcmV0"},
+]
 
 
 def claims(**changes) -> dict:
@@ -51,9 +65,10 @@ class Provider(BaseHTTPRequestHandler):
     def do_GET(self):
         if self.path != "/keys":
             return self.answer({"issuer": ISSUER, "jwks_uri": f"{ISSUER}/keys"})
-        kinds = {"R": RSAAlgorithm, "E": ECAlgorithm}
-        keys = [kinds[name[0]].to_jwk(key.public_key(), as_dict=True) | {"kid": name} for name, key in KEYS.items()]
-        self.answer({"keys": keys})
+        kinds = {"RS": RSAAlgorithm, "PS": RSAAlgorithm, "ES": ECAlgorithm, "Ed": OKPAlgorithm}
+        named = (KEYS | {"RS-weak": WEAK}).items()
+        keys = [kinds[name[:2]].to_jwk(key.public_key(), as_dict=True) | {"kid": name} for name, key in named]
+        self.answer({"keys": BROKEN + keys})
 
     def do_POST(self):
         client = urllib.parse.parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())["client_id"][0]
@@ -113,7 +128,7 @@ def forged(header: dict, sign) -> str:
 
 def provider_tokens():
     now = int(time.time())
-    for good in [token(), token("ES256"), token("ES384"), token(exp=now - 5), token(nbf=now + 20, aud="thalweg")]:
+    for good in [*map(token, KEYS), token(exp=now - 5), token(nbf=now + 20, aud="thalweg")]:
         assert ask(good)[0] == 200, ask(good)
     public = KEYS["RS256"].public_key()
     pem = public.public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
@@ -123,6 +138,9 @@ def provider_tokens():
         "key confusion": forged({"alg": "HS256"}, lambda text: hmac.digest(pem, text, hashlib.sha256)),
         "zero signature": forged({"alg": "ES256"}, lambda _: bytes(64)),
         "another key": token(key=rsa.generate_private_key(65537, 2048)),
+        "weak key": jwt.encode(claims(), WEAK, "RS256", {"kid": "RS-weak"}),
+        "secret key of the set": forged({"alg": "HS256"}, lambda text: hmac.digest(b"secret", text, hashlib.sha256)),
+        **{f"short signature for {name}": forged({"alg": name}, lambda _: b"a") for name in KEYS},
         "changed claims": ".".join([head, token(sub="root").split(".")[1], signature]),
         "critical header": jwt.encode(claims(), KEYS["RS256"], "RS256", {"crit": ["a"], "a": 1}),
         "wrong issuer": token(iss=ISSUER + "/"),

@@ -68,7 +68,9 @@ extension FuzzTarget {
             var settings = IdentityProvider.Settings(issuer: "i", audience: "a")
             settings.groupsClaim = "$.r.g"
             _ = try? ProviderClaims(token, digest: "", settings).isValid(at: 0)
-            return token.isSigned(by: SigningKey.all(in: Array(lines[0]))) ? "a signature that nobody made" : nil
+            // From here on JWTKit reads the keys.
+            _ = SigningKey.all(in: Array(lines[0]))
+            return nil
         }
     )
 }
