@@ -22,6 +22,8 @@ package struct HTTPAPIConfiguration: Sendable {
         package var addressRate: Int64?
         /// Bytes of large requests that are being read or worked on, and again of answers; see `BodyRooms`.
         package var bytesInFlight = 256 << 20
+        /// Bytes of large bodies that wait on the disk; see `Spool`.
+        package var spoolBytes = 1 << 30
         /// How long the handshake of TLS may take.
         package var handshakeTimeout: Duration = .seconds(20)
         /// How long a body may take to arrive.
@@ -48,6 +50,8 @@ package struct HTTPAPIConfiguration: Sendable {
     /// A socket that listens already, to be served instead of a new one.
     package var inheritedSocket: Int32?
     package var limits: Limits
+    /// A file that the server may make and remove, for bodies that are on their way; nil keeps them in memory.
+    package var spoolPath: String?
     /// Nil serves plain text.
     package var tls: ServerTLS?
     /// The names that a request's `Host` may have besides IP addresses, in lower case.

@@ -304,6 +304,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func apiConfiguration() throws -> HTTPAPIConfiguration {
         var api = try access.configuration(host: host, port: port)
+        api.spoolPath = "\(data)/spool"
         api.inheritedSocket = RestartInPlace.takeSocket()
         return api
     }

@@ -48,11 +48,11 @@ import Testing
         let (stranger, user) = (Peer(nil), Peer(nil))
         user.noteAdmitted()
         func fits(_ count: Int, _ peer: Peer) -> Bool {
-            BodyRoom.Share(of: rooms.forRequests(of: peer)).grow(to: count)
+            BodyRoom.Share(of: rooms.forRequests(of: peer)).resize(to: count)
         }
         var shares = (0..<4).map { _ in BodyRoom.Share(of: rooms.forRequests(of: stranger)) }
 
-        #expect(shares.allSatisfy { $0.grow(to: 32 << 20) })
+        #expect(shares.allSatisfy { $0.resize(to: 32 << 20) })
         #expect(!fits(1 << 20, stranger) && fits(16_000, stranger) && fits(32 << 20, user))
 
         shares.removeLast()

@@ -183,7 +183,8 @@ private let inputs: [BadInput] = [
         var headers: HTTPHeaders = ["Host": "localhost:8080"]
         if let origin { headers.add(name: "Origin", value: origin) }
 
-        try Request(method: .POST, target: target, headers: headers, body: [], refusal: nil).checkOrigin()
+        try Request(method: .POST, target: target, headers: headers, content: IncomingBody(), refusal: nil)
+            .checkOrigin()
     }
 
     @Test(arguments: inputs)

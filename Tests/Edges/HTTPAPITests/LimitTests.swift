@@ -166,11 +166,12 @@ import Testing
         }
     }
 
-    @Test func `answers that are not read share a bounded room, and give it back`() async throws {
+    @Test func `answers that fit no spool share a bounded room, and give it back`() async throws {
         // More than sockets hold.
         let gateway = ScriptedGateway(.init(xml: [UInt8](repeating: UInt8(ascii: "x"), count: 64 << 20)))
         let xml = "GET /v2/process-definitions/1/xml HTTP/1.1\r\nHost: a\r\n\r\n"
-        try await TestServer.run(gateway, limits: Self.limits { $0.bytesInFlight = 100 << 20 }) { server async throws in
+        let limits = Self.limits { ($0.bytesInFlight, $0.spoolBytes) = (100 << 20, 1 << 20) }
+        try await TestServer.run(gateway, limits: limits) { server async throws in
             try await server.connect { lazy async throws in
                 try await lazy.send(xml)
                 try await lazy.receive("HTTP/1.1 200 ")
@@ -179,6 +180,29 @@ import Testing
                 #expect(try await Self.head(of: Self.live, server).hasPrefix("HTTP/1.1 200 "))
             }
             while try await !Self.head(of: xml, server).hasPrefix("HTTP/1.1 200 ") {}
+        }
+    }
+
+    @Test func `an answer that is not read leaves memory, and still arrives whole and in order`() async throws {
+        // More than sockets hold, and no two blocks alike.
+        let text = (0..<3_000).map { "\($0)" + String(repeating: " ", count: 10_000) }.joined()
+        let xml = "GET /v2/process-definitions/1/xml HTTP/1.1\r\nHost: a\r\n\r\n"
+        let limits = Self.limits { ($0.bytesInFlight, $0.spoolBytes) = (40 << 20, 100 << 20) }
+        try await TestServer.run(ScriptedGateway(.init(xml: Array(text.utf8))), limits: limits) { server async throws in
+            try await server.connect { lazy async throws in
+                try await lazy.send(xml + Self.live)
+                try await lazy.receive("HTTP/1.1 200 ")
+
+                // Memory has room for one of them.
+                while try await !Self.head(of: xml, server).hasPrefix("HTTP/1.1 200 ") {}
+
+                lazy.finish()
+                try await lazy.receiveAll()
+                let bytes = Array(lazy.text.utf8)
+                let body = bytes[(try #require(bytes.firstRange(of: Array("\r\n\r\n".utf8))).upperBound)...]
+                let isWhole = Array(body.prefix(text.utf8.count)) == Array(text.utf8)
+                #expect(isWhole && body.dropFirst(text.utf8.count).starts(with: "HTTP/1.1 200 ".utf8))
+            }
         }
     }
 

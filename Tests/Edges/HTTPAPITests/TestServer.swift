@@ -25,6 +25,7 @@ struct TestServer: Sendable {
         var configuration = HTTPAPIConfiguration(port: 0, limits: limits)
         // The host of hand-written requests.
         configuration.hostNames.insert("a")
+        configuration.spoolPath = Self.newSpoolPath()
         let server = HTTPAPI.makeServer(
             configuration: configuration,
             commands: gateway,
@@ -52,6 +53,8 @@ struct TestServer: Sendable {
             try await tasks.waitForAll()
         }
     }
+
+    static func newSpoolPath() -> String { "/tmp/thalweg-spool-\(UInt64.random(in: 0...UInt64.max))" }
 
     func shutDown() async { await self.group.triggerGracefulShutdown() }
 

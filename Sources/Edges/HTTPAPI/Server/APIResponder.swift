@@ -105,7 +105,7 @@ struct APIResponder: Sendable {
             }
         } else if let count = response.body?.readableBytes, count > BodyRoom.freeBytes {
             let share = BodyRoom.Share(of: self.backend.rooms.forAnswers(to: call.client.peer))
-            guard share.grow(to: count) || !isRead else {
+            guard share.resize(to: count) || !isRead else {
                 return Problem.noRoomForAnswer.response(path: String(call.request.target.path))
             }
             response.share = share
@@ -150,6 +150,8 @@ struct APIResponder: Sendable {
             // Who ignores the body has no need of its rest.
             if let refusal = call.request.refusal, call.request.target.keepsBody { throw refusal }
             if let known = route.queryParameters { try call.checkQuery(known) }
+            // Only now: what a stranger has uploaded is never read back.
+            if !call.request.content.isWhole { try await call.request.content.load() }
             return try await route.handler(call)
         } catch let problem as Problem {
             return problem.response(path: String(call.request.target.path))

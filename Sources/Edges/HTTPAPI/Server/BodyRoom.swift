@@ -12,11 +12,10 @@ final class BodyRoom: Sendable {
         deinit { self.room.used.subtract(self.held.load(ordering: .relaxed), ordering: .relaxed) }
 
         /// - Returns: false if there is no room for a body of so many bytes. It counts all the same.
-        func grow(to count: Int) -> Bool {
-            let more = count - BodyRoom.freeBytes - self.held.load(ordering: .relaxed)
-            guard more > 0 else { return true }
-            self.held.add(more, ordering: .relaxed)
-            return self.room.used.add(more, ordering: .relaxed).newValue <= self.room.byteLimit
+        func resize(to count: Int) -> Bool {
+            let wanted = max(0, count - BodyRoom.freeBytes)
+            let more = wanted - self.held.exchange(wanted, ordering: .relaxed)
+            return self.room.used.add(more, ordering: .relaxed).newValue <= self.room.byteLimit || more <= 0
         }
     }
 
@@ -51,6 +50,12 @@ extension Problem {
         status: 503,
         title: "RESOURCE_EXHAUSTED",
         detail: "Too many large requests are arriving at this node; try again"
+    )
+
+    static let spoolUnavailable = Problem(
+        status: 503,
+        title: "RESOURCE_EXHAUSTED",
+        detail: "This node could not read the request back from its disk; try again, or try another node"
     )
 
     static let noRoomForAnswer = Problem(

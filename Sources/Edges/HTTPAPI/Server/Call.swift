@@ -20,6 +20,7 @@ final class Backend: Sendable {
     let metrics: HTTPMetrics
     let usage: UsageMeter
     let rooms: BodyRooms
+    let spool: Spool?
 
     init(
         commands: any CommandGateway,
@@ -46,12 +47,16 @@ final class Backend: Sendable {
         self.metrics = metrics
         self.usage = UsageMeter(queries: queries)
         self.rooms = BodyRooms(configuration.limits, hasLogin: gate != nil)
+        let limits = configuration.limits
+        self.spool = configuration.spoolPath.map {
+            Spool(path: $0, byteLimit: limits.spoolBytes, timeLimit: limits.commandTimeout)
+        }
     }
 }
 
 /// One request on its way through an operation.
 struct Call: Sendable {
-    let request: Request
+    var request: Request
     let backend: Backend
     /// The path's segment that stands for a parameter; empty if there is none.
     let parameter: Substring

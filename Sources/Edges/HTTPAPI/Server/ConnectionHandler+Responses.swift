@@ -57,6 +57,12 @@ extension ConnectionHandler {
         let head = response.head(date: self.date.text, connection: connection)
         context.write(Self.wrapOutboundOut(.head(head)), promise: nil)
         if let body = response.body, self.wantsBody {
+            guard body.readableBytes <= Spool.blockBytes else {
+                let spool = self.responder.backend.spool
+                self.outgoing = OutgoingBody(body, share: response.share, spool: spool, on: context.eventLoop)
+                self.phase = .sending
+                return self.sendPiece(isLast: isLast)
+            }
             let written = response.share.map { share in
                 let promise = context.eventLoop.makePromise(of: Void.self)
                 promise.futureResult.whenComplete { _ in withExtendedLifetime(share) {} }
@@ -64,6 +70,30 @@ extension ConnectionHandler {
             }
             context.write(Self.wrapOutboundOut(.body(.byteBuffer(body))), promise: written)
         }
+        self.endResponse(isLast: isLast, context)
+    }
+
+    /// Writes the next piece of a large response, and so on whenever the client has taken one.
+    ///
+    /// - Parameter isLast: whether the response is the last one of this connection.
+    private func sendPiece(isLast: Bool) {
+        guard self.phase == .sending, let context else { return }
+        guard let piece = self.outgoing?.nextPiece() else {
+            self.outgoing = nil
+            self.endResponse(isLast: isLast || self.isQuiescing, context)
+            return self.takeWaiting(context)
+        }
+        let channel = context.channel
+        let written = piece.flatMap { channel.writeAndFlush(OutboundOut.body(.byteBuffer($0))) }
+        written.assumeIsolated().whenComplete { result in
+            // The head has said how long the body is, so the client sees that it was cut off.
+            guard case .success = result else { return channel.close(promise: nil) }
+            // Other connections get their turn between two pieces.
+            channel.eventLoop.assumeIsolated().execute { self.sendPiece(isLast: isLast) }
+        }
+    }
+
+    private func endResponse(isLast: Bool, _ context: ChannelHandlerContext) {
         guard isLast else {
             self.phase = .idle
             context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)

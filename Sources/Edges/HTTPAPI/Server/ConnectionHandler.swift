@@ -2,8 +2,8 @@ import NIOCore
 import NIOHTTP1
 
 /// Works on one connection's requests, one after the other: collects a request, has one task work on it, and writes the
-/// response at once. What is pipelined behind it waits, and nothing more is read while something waits. A stream of
-/// HTTP/2 is served like a connection with one request.
+/// response. What is pipelined behind it waits, and nothing more is read while something waits. A stream of HTTP/2 is
+/// served like a connection with one request.
 final class ConnectionHandler: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = HTTPServerResponsePart
@@ -14,6 +14,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
         case idle
         case receiving
         case working
+        /// A large response goes out piece by piece.
+        case sending
         /// The last response is on its way.
         case closing
         case closed
@@ -28,7 +30,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// Parts that may wait: what a few reads can bring, with the smallest requests there are.
     private static let waitingLimit = 16_384
 
-    private let responder: APIResponder
+    let responder: APIResponder
     let date: DateHeader
     let client: ClientPresence
     let isStream: Bool
@@ -41,6 +43,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         didSet { if (oldValue == .working) != (phase == .working) { client.seat.set(isWorking: phase == .working) } }
     }
     var incoming: IncomingRequest?
+    var outgoing: OutgoingBody?
     var waiting = CircularBuffer<Waiting>(initialCapacity: 0)
     /// Counts requests.
     var number: UInt64 = 0
@@ -105,8 +108,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
         let part = Self.unwrapInboundIn(data)
         switch self.phase {
         case .closing, .closed: self.drop(part, context)
-        case .working where self.isRequestOpen: self.drop(part, context)
-        case .working: self.wait(.part(part), context)
+        case .working where self.isRequestOpen, .sending where self.isRequestOpen: self.drop(part, context)
+        case .working, .sending: self.wait(.part(part), context)
         case .idle where !context.channel.isWritable: self.wait(.part(part), context)
         case .idle, .receiving:
             if self.waiting.isEmpty { self.take(part, context) } else { self.wait(.part(part), context) }
@@ -161,7 +164,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
             } else {
                 self.wait(.malformed(status: status), context)
             }
-        case .working: self.wait(.malformed(status: status), context)
+        case .working, .sending: self.wait(.malformed(status: status), context)
         case .closing, .closed: break
         }
     }
@@ -173,6 +176,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.patience = nil
         self.waiting.removeAll()
         self.incoming = nil
+        self.outgoing = nil
         self.client.left()
         if !self.isTaskRunning { self.ended.succeed() }
     }
@@ -239,7 +243,9 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     /// Looks after a body that has not come together with its head.
     private func lookAfterBody(_ context: ChannelHandlerContext) {
-        guard self.phase == .receiving, self.patience == nil, let incoming else { return }
+        guard self.phase == .receiving else { return }
+        self.spoolBody(on: context.eventLoop)
+        guard self.patience == nil, let incoming else { return }
         if incoming.announcesTooMuch {
             self.work(refusing: .tooLarge(limit: incoming.target.bodyLimit), context)
             return
@@ -252,6 +258,17 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.patience = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) {
             guard self.phase == .receiving, let context = self.context else { return }
             self.work(refusing: .tooSlow(limit: limit), context)
+        }
+    }
+
+    /// What has come of a large body waits for the rest in the spool, or in memory if the spool does not take it.
+    private func spoolBody(on loop: any EventLoop) {
+        guard let spool = self.responder.backend.spool, let stored = self.incoming?.body.move(to: spool, on: loop)
+        else { return }
+        stored.assumeIsolated().whenSuccess { [number] blocks in
+            guard self.number == number else { return }
+            self.incoming?.body.moved(to: blocks)
+            self.spoolBody(on: loop)
         }
     }
 

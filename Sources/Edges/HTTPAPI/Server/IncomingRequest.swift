@@ -5,10 +5,9 @@ import NIOHTTP1
 struct IncomingRequest {
     let head: HTTPRequestHead
     let target: Target
-    private var body: [UInt8] = []
+    var body = IncomingBody()
     private var count = 0
     private let room: BodyRoom
-    private var share: BodyRoom.Share?
 
     init(_ head: HTTPRequestHead, target: Target, room: BodyRoom) {
         self.room = room
@@ -35,18 +34,7 @@ struct IncomingRequest {
         guard !isOverflow, count <= self.target.bodyLimit else { return .tooLarge(limit: self.target.bodyLimit) }
         self.count = count
         guard self.target.keepsBody else { return nil }
-        if self.share == nil, count > BodyRoom.freeBytes { self.share = BodyRoom.Share(of: self.room) }
-        guard self.share?.grow(to: count) ?? true else { return .noRoomForBody }
-        if self.body.isEmpty {
-            // Most bodies come in one piece.
-            self.body = Array(part.readableBytesView)
-            return nil
-        }
-        if self.body.count == self.body.capacity || self.body.capacity < count, let announcedLength {
-            self.body.reserveCapacity(min(announcedLength, self.target.bodyLimit))
-        }
-        self.body.append(contentsOf: part.readableBytesView)
-        return nil
+        return self.body.append(part, room: self.room) ? nil : .noRoomForBody
     }
 
     /// - Parameter refusal: why the rest of the body is not read; nil if it is complete.
@@ -55,9 +43,8 @@ struct IncomingRequest {
             method: self.head.method,
             target: self.target,
             headers: self.head.headers,
-            body: refusal == nil ? self.body : [],
-            refusal: refusal,
-            share: refusal == nil ? self.share : nil
+            content: refusal == nil ? self.body : IncomingBody(),
+            refusal: refusal
         )
     }
 }

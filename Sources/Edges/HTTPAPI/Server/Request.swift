@@ -18,11 +18,12 @@ struct Request: Sendable {
     let method: HTTPMethod
     let target: Target
     let headers: HTTPHeaders
-    let body: [UInt8]
+    var content: IncomingBody
     /// Why the rest of the body was not read; nil if it is complete.
     let refusal: Problem?
-    /// Keeps the room of a large body for as long as the request lives.
-    var share: BodyRoom.Share?
+
+    /// All of it, once an operation has the request.
+    var body: [UInt8] { self.content.bytes }
 
     /// A header field's value; several fields of one name are one list (RFC 9110, section 5.3). Nil if there is none.
     func header(_ name: String) -> String? {

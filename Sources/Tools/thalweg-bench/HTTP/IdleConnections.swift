@@ -12,7 +12,11 @@ final class IdleConnections {
         connections, asked = [], time.monotonic()
         def ask(connection):
             connection.sendall(b"GET /thalweg/v1/live HTTP/1.1\\r\\nHost: 127.0.0.1\\r\\n\\r\\n")
-            assert connection.recv(1024).startswith(b"HTTP/1.1 200 ")
+            answer = b""
+            while not answer.endswith(b"live\\n"):
+                piece = connection.recv(1024)
+                assert piece, answer
+                answer += piece
         for _ in range(count):
             connection = socket.create_connection(("127.0.0.1", port), 30)
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

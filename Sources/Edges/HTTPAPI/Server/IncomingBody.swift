@@ -1,0 +1,56 @@
+import NIOCore
+
+/// The body of a request, as far as it has come: its beginning may be in the spool, and the rest is in memory.
+struct IncomingBody: Sendable {
+    private var blocks: [Spool.Block] = []
+    /// What follows the blocks; all of the body after `load`.
+    private(set) var bytes: [UInt8] = []
+    /// Keeps the room of `bytes`.
+    private var share: BodyRoom.Share?
+    /// The spool is storing some of it, or has failed to.
+    private var isMoving = false
+
+    var isWhole: Bool { self.blocks.isEmpty }
+
+    /// - Returns: false if there is no room for it.
+    mutating func append(_ part: ByteBuffer, room: BodyRoom) -> Bool {
+        let count = self.bytes.count + part.readableBytes
+        if self.share == nil, count > BodyRoom.freeBytes { self.share = BodyRoom.Share(of: room) }
+        guard self.share?.resize(to: count) ?? true else { return false }
+        self.bytes.append(contentsOf: part.readableBytesView)
+        return true
+    }
+
+    /// Has the spool store the whole blocks that are in memory. They stay here until `moved` is called.
+    ///
+    /// - Returns: nil if there is nothing to do.
+    mutating func move(to spool: Spool, on loop: any EventLoop) -> EventLoopFuture<[Spool.Block]>? {
+        let count = self.bytes.count / Spool.blockBytes * Spool.blockBytes
+        guard count > 0, !self.isMoving else { return nil }
+        self.isMoving = true
+        return spool.store(ByteBuffer(bytes: self.bytes[..<count]), countedBy: self.share, on: loop)
+    }
+
+    mutating func moved(to blocks: [Spool.Block]) {
+        self.blocks += blocks
+        self.bytes = Array(self.bytes[(blocks.count * Spool.blockBytes)...])
+        _ = self.share?.resize(to: self.bytes.count)
+        self.isMoving = false
+    }
+
+    /// Brings all of it into `bytes`.
+    ///
+    /// - Throws: `Problem` (503) if there is no room in memory, or the spool cannot be read.
+    mutating func load() async throws(Problem) {
+        let count = self.blocks.count * Spool.blockBytes + self.bytes.count
+        guard self.share?.resize(to: count) ?? true else { throw .noRoomForBody }
+        var whole: [UInt8] = []
+        whole.reserveCapacity(count)
+        for piece in self.blocks.map({ $0.read() }) {
+            guard let bytes = try? await piece.get() else { throw .spoolUnavailable }
+            whole.append(contentsOf: bytes.readableBytesView)
+        }
+        whole.append(contentsOf: self.bytes)
+        (self.blocks, self.bytes) = ([], whole)
+    }
+}

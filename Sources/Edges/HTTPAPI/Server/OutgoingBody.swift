@@ -1,0 +1,45 @@
+import NIOCore
+
+/// A large answer on its way out, piece by piece. What its client does not take at once waits in the spool. It belongs
+/// to one event loop.
+final class OutgoingBody {
+    /// A client that keeps up has its answer by then.
+    private static let patience = TimeAmount.milliseconds(100)
+
+    private let loop: any EventLoop
+    /// What is left is here, or in `blocks`.
+    private var bytes: ByteBuffer
+    private var share: BodyRoom.Share?
+    private var blocks = CircularBuffer<Spool.Block>(initialCapacity: 0)
+    private var timer: Scheduled<Void>?
+
+    init(_ bytes: ByteBuffer, share: BodyRoom.Share?, spool: Spool?, on loop: any EventLoop) {
+        self.loop = loop
+        self.bytes = bytes
+        self.share = share
+        guard let spool else { return }
+        self.timer = loop.assumeIsolated().scheduleTask(in: Self.patience) { [weak self] in self?.move(to: spool) }
+    }
+
+    deinit { self.timer?.cancel() }
+
+    /// - Returns: nil behind the last piece.
+    func nextPiece() -> EventLoopFuture<ByteBuffer>? {
+        if let block = self.blocks.popFirst() { return block.read() }
+        let count = min(Spool.blockBytes, self.bytes.readableBytes)
+        guard count > 0, let piece = self.bytes.readSlice(length: count) else { return nil }
+        // A slice would keep all of the answer in memory while the client takes this piece.
+        return self.loop.makeSucceededFuture(ByteBuffer(bytes: piece.readableBytesView))
+    }
+
+    /// Pieces go on from memory meanwhile, and for good if the spool does not take them.
+    private func move(to spool: Spool) {
+        let start = self.bytes.readerIndex
+        spool.store(self.bytes, countedBy: self.share, on: self.loop).assumeIsolated().whenSuccess { [weak self] in
+            guard let self, self.bytes.readableBytes > 0 else { return }
+            // Pieces are as large as blocks.
+            self.blocks = CircularBuffer($0.dropFirst((self.bytes.readerIndex - start) / Spool.blockBytes))
+            (self.bytes, self.share) = (ByteBuffer(), nil)
+        }
+    }
+}
