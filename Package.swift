@@ -137,6 +137,12 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "Schedules",
+            dependencies: ["BPMNModel", "FEEL", "Hashing", "Identifiers", "JSON", "Records", "StateMachine"],
+            path: "Sources/Modules/Schedules",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Health",
             dependencies: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"],
             path: "Sources/Cores/Health",
@@ -144,7 +150,9 @@ let package = Package(
         ),
         .target(
             name: "InstalledModules",
-            dependencies: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "StateMachine"],
+            dependencies: [
+                "Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Schedules", "StateMachine",
+            ],
             path: "Sources/Modules/InstalledModules",
             swiftSettings: optimised
         ),
@@ -232,7 +240,7 @@ let package = Package(
             dependencies: [
                 "BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                nioSSL,
+                nioSSL, yams,
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system"),
             ],
@@ -266,6 +274,7 @@ let package = Package(
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
                 "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle,
                 logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+                "Schedules",
                 .product(name: "NIOHTTP2", package: "swift-nio-http2"),
                 .product(name: "NIOTLS", package: "swift-nio"),
             ],
@@ -391,7 +400,7 @@ let package = Package(
             name: "ProcessEngineTests",
             dependencies: [
                 "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "Identity",
-                "InstalledModules", "ProcessEngine", "Randomness", "Records", "SQLite", "StateStore",
+                "InstalledModules", "ProcessEngine", "Randomness", "Records", "SQLite", "Schedules", "StateStore",
             ],
             path: "Tests/Modules/ProcessEngineTests",
             exclude: ["Golden", "Models"],
@@ -459,6 +468,14 @@ let package = Package(
             name: "IdentityModuleTests",
             dependencies: ["Identifiers", "Identity", "InstalledModules", "PlainState", "Records", "StateMachine"],
             path: "Tests/Modules/IdentityModuleTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "SchedulesTests",
+            dependencies: [
+                "FEEL", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Schedules", "StateMachine",
+            ],
+            path: "Tests/Modules/SchedulesTests",
             swiftSettings: settings
         ),
         .testTarget(
@@ -581,7 +598,7 @@ let package = Package(
             name: "StateStoreTests",
             dependencies: [
                 "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "PlainState",
-                "ProcessEngine", "Randomness", "Records", "SQLite", "SimulatedDisk", "StateStore",
+                "ProcessEngine", "Randomness", "Records", "SQLite", "Schedules", "SimulatedDisk", "StateStore",
             ],
             path: "Tests/Edges/StateStoreTests",
             swiftSettings: settings

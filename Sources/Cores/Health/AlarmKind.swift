@@ -21,6 +21,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case backupOld = "backup-old"
     case incidents
     case timersOverdue = "timers-overdue"
+    case schedulesOverdue = "schedules-overdue"
+    case runsMissed = "runs-missed"
     case jobsUnattended = "jobs-unattended"
     case channelFailing = "channel-failing"
     case channelsDiffer = "channels-differ"
@@ -33,6 +35,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .nodeDown, .siteLost, .diskStalled, .diskSpace, .certificateExpiry, .stateMismatch, .fileDamage: 0
         case .backupOld, .alarmStorm, .test: 0
         case .quorumLost, .incidents: 2_000
+        case .schedulesOverdue, .runsMissed: 2_000
         case .linkDown, .noLeader, .singleCopy, .clockSkew: 5_000
         case .replicaLag, .memoryHigh: 30_000
         case .timersOverdue, .jobsUnattended, .channelFailing: 60_000
@@ -64,6 +67,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .backupOld: "Look for the reason in the log, check the backup folder, and take a backup now."
         case .incidents: "Run 'thalweg incidents', fix the cause, then 'thalweg resolve'."
         case .timersOverdue: "Run 'thalweg top' and check whether the leader is overloaded."
+        case .schedulesOverdue: "Run 'thalweg schedules' and look for broken ones; else check the leader's load."
+        case .runsMissed: "Run 'thalweg schedules runs --state missed,failed', and back-fill what is needed."
         case .jobsUnattended: "Start a worker for this job type, or check the type's spelling."
         case .channelFailing: "Fix the receiver, then try it with 'thalweg alarms test'."
         case .channelsDiffer: "Give every node the same --alarms file and reload them."

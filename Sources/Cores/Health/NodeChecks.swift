@@ -66,6 +66,17 @@ extension NodeFacts.Backlog {
             let text = "Timers are up to \(spoken(seconds: timerDelaySeconds)) late (\(dueTimers) due)."
             found.append(AlarmKind.timersOverdue.finding(.warning, "engine", text))
         }
+        if brokenSchedules > 0 || scheduleDelaySeconds > policy.timerDelaySeconds {
+            let text =
+                brokenSchedules > 0
+                ? "Schedules are broken and do not fire: \(brokenSchedules)."
+                : "Schedules are up to \(spoken(seconds: scheduleDelaySeconds)) late."
+            found.append(AlarmKind.schedulesOverdue.finding(.warning, "schedules", text))
+        }
+        if lostRuns > 0 {
+            let text = "Runs were missed or could not be started in the last hour: \(lostRuns)."
+            found.append(AlarmKind.runsMissed.finding(.warning, "schedules", text))
+        }
         let unattended = jobs.filter { !$0.value.isWorkedOn && $0.value.oldestSeconds > policy.jobWaitSeconds }
         for (type, queue) in unattended.sorted(by: { $0.key < $1.key }) {
             let text =

@@ -33,6 +33,11 @@ package struct NodeFacts: Sendable {
         package var dueTimers: Int64 = 0
         /// By how much the earliest timer is late.
         package var timerDelaySeconds: Int64 = 0
+        /// By how much the earliest schedule is late.
+        package var scheduleDelaySeconds: Int64 = 0
+        package var brokenSchedules: Int64 = 0
+        /// Runs of the last hour that were missed, or could not be started.
+        package var lostRuns: Int64 = 0
         /// By job type.
         package var jobs: [String: JobQueue] = [:]
 

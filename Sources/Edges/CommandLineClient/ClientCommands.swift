@@ -29,6 +29,8 @@ package enum ClientCommands {
             QuarantineCommand.self,
             PublishCommand.self,
             SignalCommand.self,
+            SchedulesCommand.self,
+            CalendarsCommand.self,
             JobsCommand.self,
             TasksCommand.self,
             VariablesCommand.self,

@@ -10,6 +10,10 @@ package struct WaitingWork: Sendable {
     package let openIncidents: Int64
     package let dueTimers: Int64
     package let earliestTimer: GroupTime?
+    package let earliestSchedule: GroupTime?
+    package let brokenSchedules: Int64
+    /// Runs of schedules that were missed, or could not be started, within the last hour.
+    package let lostRuns: Int64
     /// Jobs that can be activated, for each tenant's type, and since when the first of them can.
     package private(set) var jobs: [(type: String, count: Int64, since: GroupTime)] = []
     /// The types of jobs that workers hold, or have just failed.
@@ -24,6 +28,17 @@ package struct WaitingWork: Sendable {
         openIncidents = try database.int64("SELECT count(*) FROM incident WHERE state = 0") ?? 0
         dueTimers = try database.int64("SELECT count(*) FROM timer WHERE dueAt <= \(now)") ?? 0
         earliestTimer = try database.int64("SELECT min(dueAt) FROM timer").map { GroupTime($0) }
+        // The conditions are those of the tables' indexes.
+        earliestSchedule = try database.int64("SELECT min(dueAt) FROM schedule WHERE dueAt IS NOT NULL")
+            .map { GroupTime($0) }
+        brokenSchedules = try database.int64("SELECT count(*) FROM schedule WHERE state = 3") ?? 0
+        lostRuns =
+            try database.int64(
+                """
+                SELECT sum(count) FROM schedule_run INDEXED BY schedule_run_lost
+                WHERE state IN (4, 6) AND endDate > \(now + -3_600_000)
+                """
+            ) ?? 0
         let waiting = try database.prepare(
             """
             SELECT type, total, lastUpdateTime FROM (

@@ -3,16 +3,23 @@ import ClusterState
 package import Identifiers
 import Identity
 package import ProcessEngine
+import Schedules
 package import StateMachine
 
 extension Catalogue {
     /// The modules of this server. A new one gets its place here, and its runtime, if it has one, below.
-    package static let installed = Catalogue([.processEngine, .clusterState, .alarms, .identity])
+    package static let installed = Catalogue([.processEngine, .clusterState, .alarms, .identity, .schedules])
 }
 
 extension GroupMachine {
     /// The state machine of a group of this server.
     package convenience init(group: GroupID, catalogue: Catalogue = .installed, environment: EngineEnvironment) {
-        self.init(group: group, catalogue: catalogue, runtimes: [Engine(environment: environment), ClusterState()])
+        var (environment, others) = (environment, [any ModuleRuntime]())
+        if group == Scheduler.home {
+            environment.observer = ScheduledInstances()
+            others.append(Scheduler(engine: ScheduledInstances(), rules: environment.timeZoneRules))
+        }
+        let runtimes: [any ModuleRuntime] = [Engine(environment: environment), ClusterState()]
+        self.init(group: group, catalogue: catalogue, runtimes: runtimes + others)
     }
 }

@@ -142,6 +142,8 @@ import Testing
         "backup-old:cluster": { $0[2].facts.backupAgeSeconds = 27 * 3_600 },
         "incidents:engine": { for node in [2, 3] { $0[node].facts.backlog?.openIncidents = 6 } },
         "timers-overdue:engine": { $0[2].facts.backlog?.timerDelaySeconds = 61 },
+        "schedules-overdue:schedules": { $0[2].facts.backlog?.scheduleDelaySeconds = 61 },
+        "runs-missed:schedules": { $0[2].facts.backlog?.lostRuns = 1 },
         "file-damage:node-2 file-damage:node-3 single-copy:cluster": {
             for node in [2, 3] { $0[node].facts.fileDamage = "a page is wrong" }
         },

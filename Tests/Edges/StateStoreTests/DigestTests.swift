@@ -6,6 +6,7 @@ import Identity
 import Randomness
 import Records
 import SQLite
+import Schedules
 import Testing
 
 @testable import ProcessEngine
@@ -512,4 +513,7 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(TokenRecord.blank)
     try state.insert(IdentityVersionRecord.blank)
     try state.insert(AuditRecord.blank)
+    try state.insert(ScheduleRecord.blank)
+    try state.insert(CalendarRecord.blank)
+    try state.insert(RunRecord.blank)
 }

@@ -88,7 +88,7 @@ enum Project {
         ),
         // The list of modules: the only place that knows them all.
         "InstalledModules": Rule(
-            ours: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "StateMachine"],
+            ours: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Schedules", "StateMachine"],
             isPure: true
         ),
         "ClusterState": Rule(ours: ["Records", "StateMachine"], isPure: true),
@@ -108,6 +108,11 @@ enum Project {
         // A function of its input, by a library in C.
         "Hashing": Rule(ours: ["COpenSSL"], isPure: true),
         "Identity": Rule(ours: ["Hashing", "Identifiers", "Records", "StateMachine"], isPure: true),
+        // Cron's grammar is that of models, and the rules of time zones are those of expressions.
+        "Schedules": Rule(
+            ours: ["BPMNModel", "FEEL", "Hashing", "Identifiers", "JSON", "Records", "StateMachine"],
+            isPure: true
+        ),
         // Checks passwords and tokens, and fetches the keys of an identity provider.
         "Authentication": Rule(
             ours: ["COpenSSL", "Hashing", "JSON"],
@@ -139,7 +144,7 @@ enum Project {
         "HTTPAPI": Rule(
             ours: [
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
-                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine",
+                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Schedules",
             ],
             others: [
                 "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL", "NIOTLS",
@@ -151,7 +156,7 @@ enum Project {
             ours: ["BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit"],
             others: [
                 "ArgumentParser", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Subprocess",
-                "SystemPackage",
+                "SystemPackage", "Yams",
             ]
         ),
         "Node": Rule(

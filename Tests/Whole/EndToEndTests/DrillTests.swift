@@ -36,6 +36,17 @@ struct DrillTests {
         #expect(report["faults"].arrayValue?.first?["isProven"].boolValue == true)
     }
 
+    /// The limit of the start delay is one for a busy machine; the scenario has the real one.
+    @Test
+    func `a thousand schedules start once each, though their leader is killed as they fire`() async throws {
+        let (result, report, _) = try await ShortDrill.perform(
+            ShortDrill.scenario(3, "{fault: kill-at-fire, after: 1s, lasting: 1s, limit: 60s}")
+        )
+
+        #expect(result.ending == .exited(0), "\(result)")
+        #expect(report["faults"].arrayValue?.first?["isProven"].boolValue == true)
+    }
+
     @Test
     func `results that are waited for come over a change of leader`() async throws {
         let text = ShortDrill.scenario(3, "{fault: kill, after: 2s, lasting: 500ms, times: 2}")

@@ -45,6 +45,8 @@ import Testing
         _ = try await root.start("guarded", tenant: tenant)
         let variables = "/v2/cluster-variables/tenants/\(keys["tenantId"] ?? "")"
         try await root.call("POST", variables, #"{"name":"host","value":"s3cr3t"}"#)
+        let schedule = #"{"processDefinitionId":"guarded","at":"2999-01-01","timeZone":"UTC"}"#
+        try await root.call("PUT", "/thalweg/v1/schedules/host?tenantId=\(keys["tenantId"] ?? "")", schedule)
         try await root.call("POST", "/v2/process-instances/resumption", #"{"filter":{}}"#)
         for (name, collection) in [
             ("processInstanceKey", "process-instances"), ("processDefinitionKey", "process-definitions"),

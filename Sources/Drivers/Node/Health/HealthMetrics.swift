@@ -66,6 +66,12 @@ struct HealthMetrics {
         sample(backlog?.dueTimers)
         family("thalweg_timer_delay_seconds", "For how long the earliest of them has been due.")
         sample(backlog?.timerDelaySeconds)
+        family("thalweg_schedule_overdue_seconds", "For how long the earliest schedule has been due.")
+        sample(backlog?.scheduleDelaySeconds)
+        family("thalweg_schedules_broken", "Schedules whose instants cannot be worked out.")
+        sample(backlog?.brokenSchedules)
+        family("thalweg_schedule_runs_lost", "Runs that were missed or could not be started in the last hour.")
+        sample(backlog?.lostRuns)
         let queues = (backlog?.jobs ?? [:]).sorted { ($1.value.waiting, $0.key) < ($0.value.waiting, $1.key) }
             .prefix(Self.jobTypeLimit)
         family("thalweg_jobs_waiting", "Jobs that wait for a worker.")

@@ -173,6 +173,9 @@ final class HealthSensors: Sendable {
             backlog.openIncidents += work.openIncidents
             backlog.dueTimers += work.dueTimers
             backlog.timerDelaySeconds = max(backlog.timerDelaySeconds, age(work.earliestTimer ?? now))
+            backlog.scheduleDelaySeconds = max(backlog.scheduleDelaySeconds, age(work.earliestSchedule ?? now))
+            backlog.brokenSchedules += work.brokenSchedules
+            backlog.lostRuns += work.lostRuns
             inWork.formUnion(work.typesInWork)
             for (type, count, since) in work.jobs {
                 var queue = backlog.jobs[type] ?? NodeFacts.JobQueue()

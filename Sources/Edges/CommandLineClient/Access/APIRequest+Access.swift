@@ -21,7 +21,7 @@ extension APIRequest {
     private static let tenantCommands = ["/process-instances", "/messages/publication", "/signals/broadcast"]
     private static let tenantCollections = [
         "/process-definitions/", "/process-instances/", "/element-instances/", "/incidents/", "/jobs/", "/user-tasks/",
-        "/variables/", "/signal-subscriptions/", "/audit-logs/",
+        "/variables/", "/signal-subscriptions/", "/audit-logs/", "/schedules/", "/schedule-runs/", "/calendars/",
     ]
 
     /// The same request within one tenant: what it makes, activates, finds or changes by a filter. A key names its

@@ -68,7 +68,7 @@ struct InstancesCommand: AsyncParsableCommand {
         }
     }
 
-    private static func time(_ text: String) throws -> String {
+    static func time(_ text: String) throws -> String {
         let ago = DurationArgument(parsing: text).map { UTCTime.now() - $0.milliseconds / 1_000 }
         guard let seconds = ago ?? UTCTime.seconds(text) else {
             throw ValidationError("Expected a duration like 2h, or a time like 2026-03-01T12:00:00Z")

@@ -23,7 +23,7 @@ struct AuditedRoute: Sendable {
         "element-instances": "PROCESS_INSTANCE", "messages": "PROCESS_INSTANCE", "signals": "PROCESS_INSTANCE",
         "conditionals": "PROCESS_INSTANCE", "jobs": "JOB", "incidents": "INCIDENT", "variables": "VARIABLE",
         "user-tasks": "USER_TASK", "batch-operations": "BATCH", "deployments": "RESOURCE", "resources": "RESOURCE",
-        "process-definitions": "RESOURCE",
+        "process-definitions": "RESOURCE", "schedules": "RESOURCE", "calendars": "RESOURCE",
     ]
     private static let identityTypes = EntityKind.allCases.map(\.word) + ["AUTHORIZATION"]
     private static let operationTypes = [
@@ -39,7 +39,7 @@ struct AuditedRoute: Sendable {
         let (first, last) = (path.first ?? "", path.last ?? "")
         self.parameters = segments.indices.filter { segments[$0].first == "{" }
         let isRead = [.GET, .HEAD].contains(route.method) || last == "search" || path.contains("statistics")
-        self.isChange = !isRead && first != "echo" && first != "expression"
+        self.isChange = !isRead && !["echo", "expression", "schedule-preview"].contains(first)
         self.isFolded = first == "jobs"
         self.hasDryRun = route.queryParameters?.contains("dryRun") ?? false
         let entityType = Self.entityTypes[first]

@@ -1,6 +1,7 @@
 import Gateway
 import Identity
 import ProcessEngine
+import Schedules
 
 /// Queries as one caller sees them. Searches leave out what the caller may not read; a row of another tenant is not
 /// there, and one that is only forbidden is refused. A view that is not named here shows nothing.
@@ -99,6 +100,8 @@ struct VisibleQueries: QueryGateway {
         case .globalListener: return Self.oneOf(self.access.resources(.globalListener("READ")), "id", view)
         case .engineOptions: return self.access.allows(.readSystem) ? [] : [Self.nothing]
         case .userTask: return self.tasks()
+        case .schedule, .scheduleRun: return self.processes(.readInstance, view)
+        case .calendar: return self.access.allowsSome(.readInstance) ? [] : [Self.nothing]
         case .processInstance, .elementInstance, .job, .incident, .variable, .timer, .messageSubscription,
             .correlatedSubscription, .signalSubscription, .conditionSubscription:
             return self.processes(.readInstance, view) + (self.itemPermission.map { self.processes($0, view) } ?? [])

@@ -57,6 +57,7 @@ struct RouteManual: Sendable {
     static let all = Dictionary(
         uniqueKeysWithValues: [
             resources, instances, batches, work, settings, identities, server, cluster, alarms, console,
+            schedules,
         ].joined().map { (Route.fullName($0.key), $0.value) }
     )
 }

@@ -159,12 +159,12 @@ enum SettingRoutes {
         return name
     }
 
-    private static func equal(_ field: String, _ text: String, in view: View) -> SearchFilter {
+    static func equal(_ field: String, _ text: String, in view: View) -> SearchFilter {
         .compare(field: view.position(field), .equal, values: [.text(text)])
     }
 
     /// Answers the one row that passes the filters; 404 if there is none.
-    private static func item(of view: View, _ name: String, _ filters: [SearchFilter], _ call: Call) async throws
+    static func item(of view: View, _ name: String, _ filters: [SearchFilter], _ call: Call) async throws
         -> Response
     {
         let request = SearchRequest(view: view, filter: .all(filters), limit: 1)

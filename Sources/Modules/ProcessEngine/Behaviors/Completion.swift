@@ -223,6 +223,9 @@ extension Execution {
     /// What follows from the end of an instance, however it ended.
     func instanceEnded(_ instance: ProcessInstanceRecord) throws {
         if instance.parentInstanceKey != nil { enqueue(.calledInstanceEnded(instance: instance.key)) }
+        if !instance.tags.isEmpty, instance.parentInstanceKey == nil {
+            try environment.observer?.instanceEnded(instance.key, tags: instance.tags, in: transaction)
+        }
         if let correlationKey = instance.startCorrelationKey {
             try startNextBuffered(
                 processID: try process(instance.definitionKey).definition.processID,

@@ -83,6 +83,7 @@ package struct EngineEnvironment: Sendable {
     /// Ids of elements at which the process traps: to test that one poison command cannot keep a node down. `deploy:`
     /// or `receive:` and the id of a process: where it is deployed, or taken over by the group of instances.
     package var trappingElementIDs: Set<String>
+    package var observer: (any EngineObserver)?
 
     package init(
         modelReader: any ModelReader,

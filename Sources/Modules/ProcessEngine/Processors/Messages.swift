@@ -37,6 +37,7 @@ extension Execution {
             correlatedProcessIDs: []
         )
         try emit(MessagePublished(message))
+        try environment.observer?.messagePublished(message, in: transaction)
         let reached = try correlate(message)
         if command.timeToLiveMilliseconds <= 0 {
             try emit(MessageRemoved(message.key))

@@ -20,6 +20,7 @@ struct FaultInjector: Sendable {
     /// Nil unless a fault leaves no node that could raise an alarm.
     var deadMan: DeadManSwitch?
     let flips = FlipTally()
+    let killMoments = KillMoments()
 
     /// How long a node may take to be back, in seconds.
     static let returnLimit = 60.0
@@ -96,6 +97,7 @@ struct FaultInjector: Sendable {
     private func perform(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         switch plan.kind {
         case .kill: try self.kill(plan, targets, &record)
+        case .killAtFire: try self.killAtFire(plan, targets, &record)
         case .pause: try self.pause(plan, targets, &record)
         case .stop: try self.stop(plan, targets, &record)
         case .restartAll: try self.kill(plan, Array(0..<self.nodes), &record)

@@ -57,7 +57,7 @@ extension FaultInjector {
         try self.awaitReturn([node], &record)
     }
 
-    private func patientClient() -> RetryingClient {
+    func patientClient() -> RetryingClient {
         RetryingClient(addresses: self.cluster.addresses, node: 0, stopwatch: self.stopwatch, ledger: Ledger())
     }
 

@@ -114,6 +114,13 @@ enum LoadModels {
         ("drill-doubling", Self.endless("drill-doubling", Self.flow(5, "Fork", "In"))),
     ]
 
+    /// What schedules start: it ends at once.
+    static let scheduledProcess = "drill-scheduled"
+    static let scheduled = Self.document(
+        Self.scheduledProcess,
+        "<bpmn:startEvent id=\"Start\" /><bpmn:endEvent id=\"End\" />\(Self.flow(1, "Start", "End"))"
+    )
+
     private static func endless(_ process: String, _ more: String) -> String {
         let script = "<zeebe:script expression=\"=n + 1\" resultVariable=\"n\" />"
         return Self.document(

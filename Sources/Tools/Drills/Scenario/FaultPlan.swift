@@ -15,7 +15,7 @@ package struct FaultPlan: Hashable, Sendable {
     package var loss: Double
     /// How far a clock jumps, in seconds.
     package var shift: Double
-    /// What the slowest hundredth of other commands may take beside a run-away, in seconds.
+    /// What the slowest hundredth of other commands may take beside a run-away, or of runs to start, in seconds.
     package var limit: Double
     /// How many bits flip at once.
     package var bits: Int = 0
@@ -27,6 +27,8 @@ package struct FaultPlan: Hashable, Sendable {
 package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     /// `kill -9`, then start again.
     case kill
+    /// The same, around the second at which a thousand schedules are due.
+    case killAtFire = "kill-at-fire"
     /// SIGSTOP, then SIGCONT.
     case pause
     /// SIGTERM, then start again.
@@ -105,7 +107,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .fillDisk, .slowDisk, .clockJump,
             .expireCertificate, .garbage, .trap, .runaway, .rotHistory, .rotState, .flipBits, .amnesia,
             .powerCutAfterKill, .join, .drain, .retire, .lose, .addGroups, .replace, .recover, .restore, .rewind,
-            .busy, .grow, .upgrade:
+            .busy, .grow, .upgrade, .killAtFire:
             false
         }
     }
@@ -116,7 +118,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .transfer, .wipe, .rollingRestart, .expireCertificate, .garbage, .rotHistory, .rotState: true
         case .powerCutAfterKill, .flipBits, .join, .drain, .retire, .lose, .addGroups, .grow, .upgrade: true
         case .cut, .cutOneWay, .slowLinks, .lossyLinks, .replace, .recover, .restore, .rewind: true
-        case .busy: false
+        case .busy, .killAtFire: false
         case .kill, .pause, .stop, .restartAll, .fillDisk, .slowDisk, .clockJump, .trap, .runaway, .amnesia: false
         }
     }
@@ -130,7 +132,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .slowLinks, .slowDisk: ["delay"]
         case .lossyLinks: ["loss"]
         case .clockJump: ["shift"]
-        case .runaway: ["limit"]
+        case .runaway, .killAtFire: ["limit"]
         case .flipBits: ["bits"]
         case .addGroups: ["total"]
         case .join, .drain, .retire, .lose, .replace, .recover, .restore, .rewind, .busy, .grow, .upgrade: []

@@ -167,6 +167,12 @@ def walk():
     for kind in ["group", "role", "tenant"]:
         step(f"PUT /v2/{kind}s/{{id}}", {"name": "b"})
     step("POST /thalweg/v1/backups")
+    step("PUT /thalweg/v1/calendars/{name}", {"workdays": ["MON"], "holidays": [{"easter": 1}]})
+    schedule = {"processDefinitionId": "guarded", "cron": "@daily", "timeZone": "UTC", "calendar": "a"}
+    step("PUT /thalweg/v1/schedules/{name}", schedule)
+    step("POST /thalweg/v1/schedules/{name}/runs")
+    step("POST /thalweg/v1/schedules/{name}/backfill", {"from": "2020-01-01", "until": "2020-01-08"})
+    step("POST /thalweg/v1/schedule-preview", {"name": "a"})
     for name, operation in OPERATIONS.items():
         if name.startswith("GET") or name.endswith(("/search", "/statistics/element-instances")):
             send(operation.Case(path_parameters=existing(name)))

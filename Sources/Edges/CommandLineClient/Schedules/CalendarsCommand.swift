@@ -1,0 +1,96 @@
+import ArgumentParser
+import JSON
+
+/// `calendars`: working days and holidays of schedules.
+struct CalendarsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "calendars",
+        abstract: "List, import and delete the calendars that schedules follow.",
+        discussion: "To create one from a YAML file, use \"thalweg schedules apply\".",
+        subcommands: [List.self, Show.self, Import.self, Delete.self],
+        defaultSubcommand: List.self
+    )
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List calendars by name.",
+            discussion: "Example:\n  thalweg calendars list"
+        )
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform {
+                try await $0.list(ScheduleCollection.calendar.search, options: self.list, format: .calendars)
+            }
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show a calendar with its definition.",
+            discussion: "Example:\n  thalweg calendars show de-by"
+        )
+
+        @Argument(help: "The calendar's name.")
+        var name: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { try await $0.show(.calendar, self.name, format: .calendars) }
+        }
+    }
+
+    struct Import: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create or replace a calendar whose holidays are the events of an iCalendar file.",
+            discussion: "Example:\n  thalweg calendars import plant closures.ics --workdays MON,TUE,WED,THU,FRI,SAT"
+        )
+
+        @Argument(help: "The calendar's name.")
+        var name: String
+
+        @Argument(help: "The .ics file.", completion: .file())
+        var file: String
+
+        @Option(help: ArgumentHelp("The working days of a week, with commas between them.", valueName: "days"))
+        var workdays = "MON,TUE,WED,THU,FRI"
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let text = String(decoding: try FileContents.read(self.file, limit: 1 << 20), as: UTF8.self)
+                let days = self.workdays.split(separator: ",").map { JSONValue.string(String($0)) }
+                try await session.save(
+                    .calendar,
+                    self.name,
+                    JSONValue(members: ["workdays": .array(days), "ics": .string(text)])
+                )
+            }
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a calendar that no schedule follows.",
+            discussion: "Example:\n  thalweg calendars delete plant"
+        )
+
+        @Argument(help: "The calendar's name.")
+        var name: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform {
+                try await $0.change(
+                    $0.request(.delete, .calendar, self.name),
+                    saying: "calendar \(self.name) is deleted"
+                )
+            }
+        }
+    }
+}

@@ -1,0 +1,183 @@
+import ArgumentParser
+import JSON
+
+/// `schedules`: what starts processes by itself.
+struct SchedulesCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "schedules",
+        abstract: "Start processes at set times: apply, preview, pause and back-fill schedules, and see their runs.",
+        subcommands: [
+            List.self, Apply.self, Show.self, Preview.self, Runs.self, Run.self, Backfill.self, Pause.self, Resume.self,
+            Delete.self,
+        ],
+        defaultSubcommand: List.self
+    )
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List schedules by name.",
+            discussion: "Example:\n  thalweg schedules list --state paused"
+        )
+
+        @Option(name: .customLong("process"), help: ArgumentHelp("Only of this BPMN process id.", valueName: "id"))
+        var processID: String?
+
+        @Option(help: "Only in this state: active, paused, finished or broken.")
+        var state: String?
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var search = ScheduleCollection.schedule.search
+                search.filter = JSONFields(texts: [
+                    "processDefinitionId": self.processID, "state": self.state?.uppercased(),
+                ])
+                try await session.list(search, options: self.list, format: .schedules)
+            }
+        }
+    }
+
+    struct Apply: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create or change the calendars and schedules of YAML files.",
+            discussion: """
+                Calendars come first, then schedules in their order. It stops at the first one that is refused; \
+                applying a file again changes nothing. What the files do not name stays as it is.
+
+                Example:
+                  thalweg schedules apply schedules.yaml
+
+                with this in the file:
+                  schedules:
+                    report:
+                      processDefinitionId: status-report
+                      cron: "30 7 * * MON-FRI"
+                      timeZone: Europe/Berlin
+                """
+        )
+
+        @Argument(help: "The files; - for standard input.", completion: .file())
+        var files: [String]
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let files = try self.files.map { try ScheduleFile(path: $0) }
+                for one in files.flatMap(\.calendars.members) { try await session.save(.calendar, one.key, one.value) }
+                for one in files.flatMap(\.schedules.members) { try await session.save(.schedule, one.key, one.value) }
+            }
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show a schedule with its definition.",
+            discussion: "Example:\n  thalweg schedules show report"
+        )
+
+        @Argument(help: "The schedule's name.")
+        var name: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { try await $0.show(.schedule, self.name, format: .schedules) }
+        }
+    }
+
+    struct Preview: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show when a schedule runs next, and why it is skipped or moved.",
+            discussion: """
+                Examples:
+                  thalweg schedules preview report --from 2027-03-27 --count 20
+                  thalweg schedules preview report --file schedules.yaml
+                """
+        )
+
+        @Argument(help: "The schedule's name.")
+        var name: String
+
+        @Option(help: "Take its definition from this YAML file, before it is applied.", completion: .file())
+        var file: String?
+
+        @Option(help: ArgumentHelp("From then on; without an offset, in the schedule's zone.", valueName: "time"))
+        var from: String?
+
+        @Option(help: "How many instants.")
+        var count = 10
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var body = JSONFields(texts: ["name": self.name, "from": self.from])
+                body["count"] = .integer(self.count)
+                if let file {
+                    guard let definition = try ScheduleFile(path: file).schedules[self.name] else {
+                        throw ClientFailure.usage("Expected a schedule '\(self.name)' in \(file), but there is none")
+                    }
+                    body["definition"] = definition
+                }
+                let request = session.request(
+                    .post,
+                    path: "/schedule-preview",
+                    body.value,
+                    about: "schedule \(self.name)"
+                )
+                let answer = try await session.connection.send(request)
+                try session.show(answer) {
+                    var table = Table([.key("LOCAL TIME"), .key("STARTS"), .message("REASON")])
+                    for item in answer.member("items")?.arrayValue ?? [] {
+                        let start = item.member("startDate")?.stringValue.map(TerminalText.timestamp) ?? "skipped"
+                        table.append([TerminalText.timestamp(item.text("localDate")), start, item.text("reason")])
+                    }
+                    return table.rows.isEmpty ? ["it does not run again"] : table.lines(fitting: session.terminal.width)
+                }
+            }
+        }
+    }
+
+    struct Runs: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List runs, and instants that were skipped or missed, newest first.",
+            discussion: """
+                States: queued, running, completed, canceled, failed, skipped, missed.
+
+                Examples:
+                  thalweg schedules runs report
+                  thalweg schedules runs --state missed,failed --since 1d
+                """
+        )
+
+        @Argument(help: "Only of this schedule.")
+        var name: String?
+
+        @Option(help: "Only in these states, with commas between them.")
+        var state: String?
+
+        @Option(
+            help: ArgumentHelp("Only those due since then: 2h, or 2026-03-01T12:00:00Z.", valueName: "time"),
+            transform: InstancesCommand.time
+        )
+        var since: String?
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var search = SearchRequest(collection: "/schedule-runs", subject: "runs", sortField: "runKey")
+                (search.isDescending, search.root) = (true, APIRequest.ownRoot)
+                search.filter["scheduleName"] = self.name.map { .string($0) }
+                let states = self.state?.split(separator: ",").map { JSONValue.string($0.uppercased()) }
+                search.filter["state"] = states.map { JSONValue(members: ["$in": .array($0)]) }
+                search.filter["lastScheduledDate"] = self.since.map { JSONValue(members: ["$gte": .string($0)]) }
+                try await session.list(search, options: self.list, format: .scheduleRuns)
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import ProcessEngine
+import Schedules
+import StateMachine
+
+/// Joins schedules and the engine, neither of which knows the other (decision 140). Schedules have the engine execute
+/// the commands that clients send, but within their own transaction.
+struct ScheduledInstances: RunEngine {
+    /// Nobody waits for an answer.
+    private static let request = RequestID.gateway(GatewayID(.local, incarnation: 0), sequence: 0)
+
+    func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) throws -> Bool {
+        guard let version else { return try state.latestDefinition(processID: processID, tenantID: tenantID) != nil }
+        return try state.definition(processID: processID, version: version, tenantID: tenantID) != nil
+    }
+
+    func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState) {
+        let command = Command.createInstance(
+            .init(
+                definition: .processID(order.processID, version: order.version),
+                variables: VariableDocument(order.variables.map { .init(name: $0.name, value: $0.value) }),
+                tenantID: order.tenantID,
+                tags: [order.tag],
+                businessID: order.businessID
+            )
+        )
+        if let refusal = command.content.sizeRefusal { throw refusal }
+        let answer = try command.content.execute(in: transaction, as: Self.request)
+        guard let instance = answer?.createdInstance?.processInstanceKey else {
+            throw ExecutionFault("Expected an instance for run '\(order.businessID)', but got another answer")
+        }
+        return (instance, try state(of: instance, in: transaction))
+    }
+
+    func cancel(_ instance: Key, in transaction: Transaction) throws {
+        _ = try Command.cancelInstance(instance).content.execute(in: transaction, as: Self.request)
+    }
+
+    private func state(of instance: Key, in transaction: Transaction) throws -> RunState {
+        switch try transaction.state.processInstance(instance)?.state {
+        case .active: .running
+        case .completed: .completed
+        case .terminated, nil: .canceled
+        }
+    }
+}
+
+extension ScheduledInstances: EngineObserver {
+    func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws {
+        guard tags.contains(where: { $0.hasPrefix(StartOrder.tagPrefix) }) else { return }
+        try Scheduler.instanceEnded(key, as: state(of: key, in: transaction), in: transaction)
+    }
+
+    func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws {}
+}

@@ -1,0 +1,9 @@
+/// Hears, within the engine's transaction, what other modules have to follow (decision 140). It is called in the middle
+/// of the engine's steps: it may emit events of its own, but must not have the engine do anything.
+package protocol EngineObserver: Sendable {
+    /// An instance that has tags, and that no other has called, has ended.
+    func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws
+
+    /// A client has published a message.
+    func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws
+}

@@ -1,0 +1,185 @@
+import Identifiers
+import JSON
+package import Records
+package import StateMachine
+
+/// Creates a schedule, or gives it another definition. Runs under way go on; a pause stays.
+package struct SaveSchedule: ScheduleCommand {
+    package static let number: UInt8 = 180
+    package static let name = "SAVE_SCHEDULE"
+    package static let blank = Self(ScheduleAddress(), definition: [])
+
+    package var target: ScheduleAddress
+    private var definition: [UInt8]
+
+    /// - Parameter definition: a JSON object, as docs/schedules.md describes it.
+    package init(_ target: ScheduleAddress, definition: [UInt8]) {
+        self.target = target
+        self.definition = definition
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+        try visitor.text("definition", &definition)
+    }
+
+    package var byteCount: Int { definition.count }
+    package var sizeRefusal: Rejection? { refusal(of: definition, over: ScheduleDefinition.byteLimit, "a definition") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        let wanted = try ScheduleDefinition(definition)
+        let earlier = try state.schedule(target.name, tenantID: tenantID)
+        for processID in [earlier?.processID, wanted.processID].compactMap({ $0 }) {
+            try access.require(.createInstance, on: processID)
+            try access.require(.updateInstance, on: processID)
+            if wanted.limits.cancelsOthers { try access.require(.cancelInstance, on: processID) }
+        }
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        try ScheduleName.check(target.name)
+        let wanted = try ScheduleDefinition(definition)
+        let text = JSONScanner.compacted(definition)
+        let earlier = try transaction.state.schedule(target.name, tenantID: tenantID)
+        if let earlier, earlier.definition == text {
+            return .content(ScheduleAnswer(key: earlier.key, outcome: .unchanged))
+        }
+        let hasOtherTimes = earlier.flatMap { try? ScheduleDefinition($0.definition) }?.timing != wanted.timing
+        var row = earlier ?? ScheduleRecord(key: transaction.newKey(), name: target.name, tenantID: tenantID)
+        let schedule = LiveSchedule(row, in: transaction)
+        row.processID = try checkedProcess(wanted, isNewTime: hasOtherTimes, in: transaction)
+        (row.definition, row.summary, row.limits) = (text, wanted.summary, wanted.limits)
+        (row.calendar, row.changedAt) = (wanted.timing?.calendar, transaction.now)
+        if hasOtherTimes {
+            // What was due by the old times is not lost, and the new ones begin now.
+            try schedule.fire()
+            schedule.progress.settled = transaction.now.seconds
+        }
+        try schedule.replace(by: row)
+        try schedule.replan()
+        try schedule.save()
+        return .content(ScheduleAnswer(key: row.key, outcome: earlier == nil ? .created : .changed))
+    }
+
+    /// Refuses now what would otherwise be found out at night.
+    ///
+    /// - Returns: the id of the process.
+    private func checkedProcess(_ wanted: ScheduleDefinition, isNewTime: Bool, in transaction: Transaction) throws
+        -> String
+    {
+        let (scheduler, state) = (try transaction.runtime(Scheduler.self), transaction.state)
+        guard let processID = wanted.processID else {
+            throw Rejection.invalid("Expected the id of a process for 'processDefinitionId', but got none")
+        }
+        guard try scheduler.engine.isDeployed(processID, version: wanted.version, tenantID: tenantID, in: state) else {
+            let version = wanted.version.map { "version \($0) of " } ?? ""
+            throw Rejection(
+                .notFound,
+                "Expected \(version)process '\(processID)' in tenant '\(tenantID)'; deploy it first"
+            )
+        }
+        guard let timing = wanted.timing else { return processID }
+        let timetable = try scheduler.timetable(timing, tenantID: tenantID, in: state)
+        if isNewTime, case .once = timing.rule, timetable.next(after: transaction.now.seconds) == nil {
+            throw Rejection.invalid("Expected a time for 'at' that is still to come; to start a run now, use 'run'")
+        }
+        return processID
+    }
+}
+
+/// Removes a schedule and the rows of its runs. Instances that it has started go on.
+package struct DeleteSchedule: ScheduleCommand {
+    package static let number: UInt8 = 181
+    package static let name = "DELETE_SCHEDULE"
+    package static let blank = Self(ScheduleAddress())
+
+    package var target: ScheduleAddress
+
+    package init(_ target: ScheduleAddress) { self.target = target }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+    }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try require(.createInstance, .updateInstance, of: access, in: state)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let key = try schedule(in: transaction).row.key
+        for run in try transaction.state.runs(RunRecord.identified, of: key) {
+            try transaction.emit(RunRemoved(run.key))
+        }
+        try HaltSchedule.lift(key, in: transaction)
+        try transaction.emit(ScheduleRemoved(key))
+        transaction.work += transaction.events.count / 4
+        return .done
+    }
+}
+
+/// Creates, changes or removes a calendar.
+package struct ChangeCalendar: ScheduleCommand {
+    package static let number: UInt8 = 186
+    package static let name = "CHANGE_CALENDAR"
+    package static let blank = Self(ScheduleAddress(), definition: nil)
+    private static let byteLimit = 1 << 20
+
+    package var target: ScheduleAddress
+    private var isRemoval: Bool
+    private var definition: [UInt8]
+
+    /// - Parameter definition: a JSON object, as docs/schedules.md describes it; nil removes the calendar.
+    package init(_ target: ScheduleAddress, definition: [UInt8]?) {
+        self.target = target
+        self.isRemoval = definition == nil
+        self.definition = definition ?? []
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+        try visitor.field("isRemoval", &isRemoval)
+        try visitor.text("definition", &definition)
+    }
+
+    package var byteCount: Int { definition.count }
+    package var sizeRefusal: Rejection? { refusal(of: definition, over: Self.byteLimit, "a calendar") }
+
+    /// Any schedule of the tenant may follow it.
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        try access.require(.createInstance)
+        try access.require(.updateInstance)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let earlier = try transaction.state.calendar(target.name, tenantID: tenantID)
+        if let earlier { try HaltSchedule.lift(earlier.key, in: transaction) }
+        guard !isRemoval else { return try remove(earlier, in: transaction) }
+        try ScheduleName.check(target.name)
+        transaction.work += definition.count / 1_024
+        let text = try ICalendar.importing(definition)
+        _ = try WorkCalendar(text)
+        var row = earlier ?? CalendarRecord(key: transaction.newKey(), name: target.name, tenantID: tenantID)
+        guard row.definition != text else { return .content(ScheduleAnswer(key: row.key, outcome: .unchanged)) }
+        (row.definition, row.version, row.changedAt) = (text, row.version + 1, transaction.now)
+        row.followedThrough = earlier.map { _ in Key(0) }
+        try transaction.emit(CalendarSaved(row))
+        return .content(ScheduleAnswer(key: row.key, outcome: earlier == nil ? .created : .changed))
+    }
+
+    private func remove(_ calendar: CalendarRecord?, in transaction: Transaction) throws -> Answer {
+        guard let calendar else {
+            let name = target.name.prefix(80)
+            throw Rejection(.notFound, "Expected a calendar '\(name)' in tenant '\(tenantID)', but there is none")
+        }
+        if let user = try transaction.state.schedules(following: calendar, after: nil, limit: 1).first {
+            throw Rejection(
+                .invalidState,
+                "Expected a calendar that no schedule follows, but '\(user.name)' does; change or delete that first"
+            )
+        }
+        try transaction.emit(CalendarRemoved(calendar.key))
+        return .done
+    }
+}

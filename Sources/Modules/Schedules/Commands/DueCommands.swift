@@ -1,0 +1,125 @@
+import Identifiers
+import Records
+import StateMachine
+
+extension ExecutionMark.Kind {
+    /// The id is the key of a schedule or of a calendar.
+    static let schedule = Self(rawValue: 150)
+}
+
+extension Transaction {
+    /// Has what is done count as work that nobody asked for, which leaves room for clients in every batch.
+    fileprivate func charge(to key: Key) { payer = Payer(kind: 150, key) }
+}
+
+/// Fires a schedule's instant and starts its next run, in one transaction.
+struct AdvanceSchedule: InternalCommandKind, FieldCoded {
+    static let number: UInt8 = 180
+    static let source = InternalCommandSource.state
+    static let blank = Self()
+
+    var key = Key(0)
+    /// Why the instance could not be started a moment ago: now the run fails instead.
+    var refusal: String?
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("scheduleKey", &key)
+        try visitor.field("refusal", &refusal)
+    }
+
+    var mark: ExecutionMark { ExecutionMark(kind: .schedule, id: key.rawValue) }
+    var suspended: InternalCommand? { InternalCommand(Self(key: key)) }
+
+    func refused(because reason: String) -> InternalCommand? {
+        refusal == nil ? InternalCommand(Self(key: key, refusal: reason)) : nil
+    }
+
+    func execute(in transaction: Transaction) throws {
+        guard let schedule = try LiveSchedule(key, in: transaction) else { return }
+        transaction.charge(to: key)
+        try schedule.fire()
+        try schedule.startNext(refusal: refusal)
+        try schedule.save()
+    }
+}
+
+/// Has the next schedules of a calendar take up its change.
+struct FollowCalendar: InternalCommandKind, FieldCoded {
+    static let number: UInt8 = 181
+    static let source = InternalCommandSource.state
+    static let blank = Self()
+    private static let page = 50
+
+    var key = Key(0)
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("calendarKey", &key)
+    }
+
+    var mark: ExecutionMark { ExecutionMark(kind: .schedule, id: key.rawValue) }
+
+    func execute(in transaction: Transaction) throws {
+        guard let calendar = try transaction.state.rows(CalendarRecord.self).get(key),
+            var last = calendar.followedThrough
+        else { return }
+        transaction.charge(to: key)
+        let rows = try transaction.state.schedules(following: calendar, after: last, limit: Self.page)
+        for row in rows where transaction.work < 4 * Self.page {
+            let schedule = LiveSchedule(row, in: transaction)
+            try schedule.replan()
+            try schedule.save()
+            transaction.work += 1
+            last = row.key
+        }
+        try transaction.emit(CalendarFollowed(key: key, through: rows.isEmpty ? nil : last))
+    }
+}
+
+/// Pauses a schedule whose run has ended the process twice, or failed by a fault of ours. It reads no definition.
+struct HaltSchedule: InternalCommandKind, FieldCoded {
+    static let number: UInt8 = 182
+    static let source = InternalCommandSource.leader
+    static let blank = Self()
+
+    var key = Key(0)
+    var reason = ""
+
+    static func subject(_ key: Key) -> String { "schedule:\(key)" }
+
+    /// Takes back the quarantine of a schedule or calendar, if it has one.
+    static func lift(_ key: Key, in transaction: Transaction) throws {
+        guard try transaction.state.quarantine(subject: subject(key)) != nil else { return }
+        try transaction.emit(QuarantineLifted(subject: subject(key)))
+    }
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("key", &key)
+        try visitor.field("reason", &reason)
+    }
+
+    /// The last resort has nobody behind it.
+    var mark: ExecutionMark { .none }
+
+    func execute(in transaction: Transaction) throws {
+        let title: String
+        if let schedule = try LiveSchedule(key, in: transaction) {
+            title = "schedule '\(schedule.row.name)', which is paused until it is resumed"
+            schedule.pause(reason: "quarantined: \(reason)")
+            try schedule.save()
+        } else if let calendar = try transaction.state.rows(CalendarRecord.self).get(key) {
+            title = "the change of calendar '\(calendar.name)', which its schedules take up when they fire next"
+            try transaction.emit(CalendarFollowed(key: key, through: nil))
+        } else {
+            return
+        }
+        let mark = ExecutionMark(kind: .schedule, id: key.rawValue)
+        let record = QuarantineRecord(
+            subject: Self.subject(key),
+            title: title,
+            reason: reason,
+            at: transaction.now,
+            mark: mark
+        )
+        try transaction.emit(Quarantined(record))
+    }
+}

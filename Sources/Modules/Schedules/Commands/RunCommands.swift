@@ -1,0 +1,172 @@
+import Identifiers
+import JSON
+package import Records
+package import StateMachine
+
+/// Pauses or resumes a schedule. While it is paused no instant fires and no queued run starts.
+package struct PauseSchedule: ScheduleCommand {
+    package static let number: UInt8 = 182
+    package static let name = "PAUSE_OR_RESUME_SCHEDULE"
+    package static let blank = Self(resuming: ScheduleAddress(), catchesUp: false)
+
+    package var target: ScheduleAddress
+    private var isPause = false
+    private var reason: String?
+    private var dropsQueued = false
+    private var catchesUp = false
+
+    /// - Parameter dropsQueued: whether runs that wait are skipped, not kept for later.
+    package init(_ target: ScheduleAddress, reason: String?, dropsQueued: Bool) {
+        (self.target, self.isPause, self.reason, self.dropsQueued) = (target, true, reason, dropsQueued)
+    }
+
+    /// - Parameter catchesUp: whether the misfire policy decides on the instants of the pause. Else they are skipped.
+    package init(resuming target: ScheduleAddress, catchesUp: Bool) {
+        (self.target, self.catchesUp) = (target, catchesUp)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+        try visitor.field("isPause", &isPause)
+        try visitor.field("reason", &reason)
+        try visitor.field("dropQueued", &dropsQueued)
+        try visitor.field("catchUp", &catchesUp)
+    }
+
+    package var sizeRefusal: Rejection? { refusal(of: Array((reason ?? "").utf8), over: 500, "a reason") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try require(.createInstance, .updateInstance, of: access, in: state)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let schedule = try schedule(in: transaction)
+        if isPause {
+            schedule.pause(reason: reason)
+            if dropsQueued { try schedule.dropQueued(reason: "dropped from the queue") }
+        } else {
+            try HaltSchedule.lift(schedule.row.key, in: transaction)
+            try schedule.resume(catchesUp: catchesUp)
+        }
+        try schedule.save()
+        return .done
+    }
+}
+
+/// Starts a run now, also of a schedule that is paused, and ahead of those that wait.
+package struct RunSchedule: ScheduleCommand {
+    package static let number: UInt8 = 183
+    package static let name = "RUN_SCHEDULE"
+    package static let blank = Self(ScheduleAddress(), variables: [], ignoresOverlap: false)
+
+    package var target: ScheduleAddress
+    private var variables: [UInt8]
+    private var ignoresOverlap: Bool
+
+    /// - Parameter variables: a JSON object whose members go over those of the definition; empty for none.
+    package init(_ target: ScheduleAddress, variables: [UInt8], ignoresOverlap: Bool) {
+        (self.target, self.variables, self.ignoresOverlap) = (target, variables, ignoresOverlap)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+        try visitor.text("variables", &variables)
+        try visitor.field("ignoreOverlap", &ignoresOverlap)
+    }
+
+    package var byteCount: Int { variables.count }
+    package var sizeRefusal: Rejection? { refusal(of: variables, over: ScheduleDefinition.byteLimit, "variables") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try require(.createInstance, of: access, in: state)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let schedule = try schedule(in: transaction)
+        let running = schedule.progress.running
+        guard running < (ignoresOverlap ? RunLimits.most : schedule.row.limits.running) else {
+            throw Rejection(
+                .invalidState,
+                "Expected room for another run of '\(target.name)', but \(running) of them did not end yet; wait, "
+                    + "or say that the overlap is to be ignored"
+            )
+        }
+        if !variables.isEmpty {
+            guard let own = (try? JSONParser.parse(variables))?.objectValue else {
+                throw Rejection.invalid("Expected an object for 'variables', but got something else")
+            }
+            try ScheduleDefinition.check(own)
+        }
+        var run = schedule.run("manual-\(transaction.newKey())", cause: .manual, at: transaction.now)
+        run.variables = variables
+        run = try schedule.enqueue(run)
+        let instance = try schedule.start(run)
+        try schedule.save()
+        return .content(ScheduleAnswer(key: run.key, instance: instance))
+    }
+}
+
+/// Queues a run for each instant of a past span that has none waiting, running or completed.
+package struct BackfillSchedule: ScheduleCommand {
+    package static let number: UInt8 = 184
+    package static let name = "BACKFILL_SCHEDULE"
+    package static let blank = Self(ScheduleAddress(), from: "", until: "")
+
+    package var target: ScheduleAddress
+    private var from: String
+    private var until: String
+
+    /// Both ends belong to the span. Without an offset they are on the clock of the schedule's zone.
+    package init(_ target: ScheduleAddress, from: String, until: String) {
+        (self.target, self.from, self.until) = (target, from, until)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+        try visitor.field("from", &from)
+        try visitor.field("until", &until)
+    }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try require(.createInstance, .updateInstance, of: access, in: state)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let schedule = try schedule(in: transaction)
+        guard let timetable = try schedule.plan()?.timetable else { throw Rejection.needsTimes }
+        let first = try timetable.instant(from, named: "from")
+        let last = min(try timetable.instant(until, named: "until"), transaction.now.seconds)
+        guard first <= last else { throw Rejection.invalid("Expected 'from' in the past and before 'until'") }
+        let (found, hasMore) = timetable.occurrences(after: first - 1, through: last, limit: LiveSchedule.walkLimit)
+        transaction.work += found.count / 2
+        let all = found.filter { $0.skipReason == nil }.map { schedule.run(at: $0, cause: .backfill) }
+        let wanted = try all.filter { try !schedule.has($0) }
+        let room = max(0, RunLimits.most - schedule.progress.queued)
+        guard !hasMore, wanted.count <= room else {
+            throw Rejection.invalid(
+                "Expected at most \(room) runs, for which the queue has room, but the span has more; take a shorter one"
+            )
+        }
+        for run in wanted { try schedule.enqueue(run) }
+        try schedule.save()
+        let known = Int64(all.count - wanted.count)
+        return .content(ScheduleAnswer(key: schedule.row.key, queued: Int64(wanted.count), known: known))
+    }
+}
+
+extension Timetable {
+    /// Reads a time that a command brings.
+    func instant(_ text: String, named name: String) throws(Rejection) -> Int64 {
+        guard let moment = Moment(text) else {
+            throw .invalid("Expected \(Moment.expectation) for '\(name)', but got '\(text.prefix(80))'")
+        }
+        return moment.instant(in: zone)
+    }
+}
+
+extension Rejection {
+    static let needsTimes = Rejection(
+        .invalidState,
+        "Expected a schedule with 'cron', 'every' or 'at', but it has none"
+    )
+}

@@ -1,0 +1,99 @@
+import JSON
+import Records
+import StateMachine
+
+/// What a user says of a schedule (docs/schedules.md). It is kept as the JSON that was written, and read from there.
+struct ScheduleDefinition {
+    static let byteLimit = 64 << 10
+    /// The variable that tells an instance which run it is.
+    static let runVariable = "schedule"
+
+    private static let timeOptions = Timing.options + Misfire.options + ["jitter"]
+    private static let causes = Timing.rules
+    private static let properties =
+        ["description", "processDefinitionId", "processDefinitionVersion", "variables"] + causes + timeOptions
+        + RunLimits.options
+
+    /// Nil will do for a preview.
+    let processID: String?
+    let version: Int32?
+    let variables: JSONObject
+    let timing: Timing?
+    let misfire: Misfire
+    let limits: RunLimits
+    /// The rule in a few words, for lists.
+    let summary: String
+    private let jitter: Int64
+
+    init(_ bytes: [UInt8]) throws(Rejection) {
+        let given = try Properties(bytes, allowed: Self.properties)
+        let cause = try given.choice(of: Self.causes)
+        _ = try given.text("description", limit: 1_000)
+        processID = try given.text("processDefinitionId", limit: 1_000)
+        version = try given.integer("processDefinitionVersion", in: 1...Int64(Int32.max)).map { Int32($0) }
+        guard let variables = (given["variables"] ?? .object(JSONObject())).objectValue else {
+            throw given.mismatch("variables", "an object")
+        }
+        try Self.check(variables)
+        self.variables = variables
+        timing = try Timing(given)
+        misfire = try Misfire(given)
+        jitter = try given.seconds("jitter", atMost: Zone.day) ?? 0
+        limits = try RunLimits(given)
+        summary = "\(cause) \(given[cause]?.stringValue ?? "") \(timing?.zone ?? "")"
+    }
+
+    static func check(_ variables: JSONObject) throws(Rejection) {
+        guard variables[runVariable] != nil || variables[""] != nil else { return }
+        throw .invalid("Expected variables with names other than '\(runVariable)', which every run gets by itself")
+    }
+
+    /// By how many seconds the runs of a schedule follow their instants. It comes from the name alone: schedules are
+    /// spread, and each keeps its rhythm.
+    func delay(of name: String, tenantID: String) -> Int64 {
+        Int64((UInt64(bitPattern: StableHash.of(Array("\(name)/\(tenantID)".utf8))) >> 8) % UInt64(jitter + 1))
+    }
+}
+
+/// How many runs a schedule may have. These are columns of its row, so that the end of an instance needs no definition.
+struct RunLimits: Hashable {
+    private enum Overlap: String, CaseIterable {
+        case skip
+        case queueOne = "queue-one"
+        case queueAll = "queue-all"
+        case cancelOther = "cancel-other"
+        case allow
+    }
+
+    static let options = ["overlap", "maxRunning", "maxQueued", "keepRuns"]
+    /// The bound of each.
+    static let most: Int64 = 1_000
+
+    var running: Int64 = 1
+    /// Runs that may wait for their turn.
+    var queued: Int64 = 0
+    /// Rows of runs that are over.
+    var kept: Int64 = 100
+    var cancelsOthers = false
+
+    init() {}
+
+    init(_ given: Properties) throws(Rejection) {
+        let overlap = try given.word("overlap") ?? Overlap.skip
+        try given.refuse(["maxRunning"], unless: overlap == .allow, needing: "the overlap policy 'allow'")
+        let mayQueue = overlap == .allow || overlap == .queueAll
+        try given.refuse(["maxQueued"], unless: mayQueue, needing: "the overlap policy 'queue-all' or 'allow'")
+        running = try given.integer("maxRunning", in: 1...Self.most) ?? (overlap == .allow ? 100 : 1)
+        let usual = overlap == .queueOne ? 1 : overlap == .queueAll ? Self.most : 0
+        queued = try given.integer("maxQueued", in: 0...Self.most) ?? usual
+        kept = try given.integer("keepRuns", in: 1...Self.most) ?? kept
+        cancelsOthers = overlap == .cancelOther
+    }
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("maxRunning", &running)
+        try visitor.field("maxQueued", &queued)
+        try visitor.field("keepRuns", &kept)
+        try visitor.field("cancelsOthers", &cancelsOthers)
+    }
+}

@@ -1,0 +1,141 @@
+import Identifiers
+package import Records
+package import StateMachine
+
+/// Whether a schedule fires.
+package enum ScheduleState: UInt8, NumberedWord {
+    case active = 0
+    case paused = 1
+    /// It has no further instant.
+    case finished = 2
+    /// Its instants cannot be worked out, as when its zone is gone. It is tried again every minute.
+    case broken = 3
+}
+
+/// The part of a schedule's row that changes as it fires.
+struct ScheduleProgress: Hashable, Sendable {
+    var state = ScheduleState.active
+    /// Why it is paused or broken.
+    var reason: String?
+    /// All instants up to this one, in seconds since 1970, are dealt with.
+    var settled: Int64 = 0
+    /// When its next instant is to be dealt with.
+    var wakesAt: GroupTime?
+    var nextRunAt: GroupTime?
+    /// When there is anything to do for it.
+    var dueAt: GroupTime?
+    /// How many rows of runs it has of each kind.
+    var queued: Int64 = 0
+    var running: Int64 = 0
+    var over: Int64 = 0
+    /// Its newest row, to which a skipped instant may be added.
+    var lastRun: Key?
+    /// Whether those that run have to make way for the one that waits.
+    var mustCancel = false
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("state", &state)
+        try visitor.field("reason", &reason)
+        try visitor.field("settled", &settled)
+        try visitor.field("wakesAt", &wakesAt)
+        try visitor.field("nextRunDate", &nextRunAt)
+        try visitor.field("dueAt", &dueAt)
+        try visitor.field("queuedRuns", &queued)
+        try visitor.field("runningRuns", &running)
+        try visitor.field("endedRuns", &over)
+        try visitor.field("lastRunKey", &lastRun)
+        try visitor.field("mustCancel", &mustCancel)
+    }
+}
+
+/// Something that starts instances of a process by itself.
+package struct ScheduleRecord: Hashable, Sendable {
+    var key = Key(0)
+    var name = ""
+    var tenantID = ""
+    /// JSON. The fields down to `limits` repeat what of it is looked up, or needed without reading it.
+    var definition: [UInt8] = []
+    var processID = ""
+    var summary = ""
+    var calendar: String?
+    var limits = RunLimits()
+    var changedAt: GroupTime = 0
+    var progress = ScheduleProgress()
+}
+
+extension ScheduleRecord: Record {
+    static let named = Index("schedule_name", ["name", "tenantId"])
+    static let due = Index("schedule_due", ["dueAt"], where: .isPresent("dueAt"))
+    static let ofCalendar = Index("schedule_calendar_name", ["calendar", "tenantId"], where: .isPresent("calendar"))
+    static let broken = Index("schedule_broken", ["state"], where: .equals("state", 3))
+
+    package static let table = Table(
+        number: 150,
+        name: "schedule",
+        key: ["scheduleKey"],
+        indexes: [named, due, ofCalendar, broken]
+    )
+    package static let blank = ScheduleRecord()
+    package var id: Key { key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("scheduleKey", &key)
+        try visitor.field("name", &name)
+        try visitor.field("tenantId", &tenantID)
+        try visitor.text("definition", &definition)
+        try visitor.field("processDefinitionId", &processID)
+        try visitor.field("summary", &summary)
+        try visitor.field("calendar", &calendar)
+        try limits.fields(&visitor)
+        try visitor.field("changeDate", &changedAt)
+        try progress.fields(&visitor)
+    }
+}
+
+extension View {
+    /// Schedules, with their definitions.
+    package static let schedule = View(
+        "schedule",
+        "schedule",
+        of: ScheduleRecord.table,
+        [
+            ViewField("scheduleKey", .key),
+            ViewField("name", .string),
+            ViewField("tenantId", .string),
+            ViewField("processDefinitionId", .string),
+            ViewField("summary", .string),
+            ViewField("calendar", .string, isNullable: true),
+            ViewField(
+                "state",
+                words: [ViewWord("ACTIVE", 0), ViewWord("PAUSED", 1), ViewWord("FINISHED", 2), ViewWord("BROKEN", 3)]
+            ),
+            ViewField("reason", .string, isNullable: true),
+            ViewField("nextRunDate", .date, isNullable: true),
+            ViewField("queuedRuns", .integer),
+            ViewField("runningRuns", .integer),
+            ViewField("changeDate", .date),
+            ViewField("definition", .json, in: .item),
+        ],
+        isAllInFirstGroup: true
+    )
+}
+
+extension RecordStore {
+    func schedule(_ name: String, tenantID: String) throws -> ScheduleRecord? {
+        try rows(ScheduleRecord.self).scan(ScheduleRecord.named, [.text(name), .text(tenantID)], limit: 1).first
+    }
+
+    /// - Throws: a rejection if there is none.
+    func existingSchedule(_ name: String, tenantID: String) throws -> ScheduleRecord {
+        if let found = try schedule(name, tenantID: tenantID) { return found }
+        throw Rejection(
+            .notFound,
+            "Expected a schedule '\(name.prefix(80))' in tenant '\(tenantID)', but there is none"
+        )
+    }
+
+    func schedules(following calendar: CalendarRecord, after key: Key?, limit: Int) throws -> [ScheduleRecord] {
+        let values: [IndexValue] = [.text(calendar.name), .text(calendar.tenantID)]
+        return try rows(ScheduleRecord.self).scan(ScheduleRecord.ofCalendar, values, after: key, limit: limit)
+    }
+}

@@ -1,0 +1,48 @@
+import Records
+package import StateMachine
+
+/// What schedules need of whoever executes processes (decision 140). Everything happens within the transaction that is
+/// passed, so a run and its instance are committed together or not at all.
+package protocol RunEngine: Sendable {
+    func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) throws -> Bool
+
+    /// - Returns: the instance, and what its run is now: it may have ended at once.
+    /// - Throws: a rejection if it cannot be started.
+    func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState)
+
+    /// Begins to end an instance. Its end is told like any other, perhaps before this returns.
+    func cancel(_ instance: Key, in transaction: Transaction) throws
+}
+
+/// The instance that a run needs.
+package struct StartOrder: Hashable, Sendable {
+    /// Begins the tag of every instance that a schedule has started.
+    package static let tagPrefix = "schedule:"
+
+    package let processID: String
+    /// Nil for the latest.
+    package let version: Int32?
+    package let tenantID: String
+    package let businessID: String
+    package let tag: String
+    /// Each value is JSON in canonical form.
+    package let variables: [Variable]
+
+    /// One variable of the instance.
+    package struct Variable: Hashable, Sendable {
+        package let name: String
+        package let value: [UInt8]
+    }
+}
+
+/// What the engine tells schedules, in the middle of its own steps. This only writes rows: what has to start because
+/// of it is due at once, and starts in a transaction of its own.
+extension Scheduler {
+    /// An instance with a tag of `StartOrder.tagPrefix` has ended.
+    package static func instanceEnded(_ instance: Key, as state: RunState, in transaction: Transaction) throws {
+        let runs = try transaction.state.rows(RunRecord.self).scan(RunRecord.ofInstance, [.key(instance)], limit: 1)
+        guard let run = runs.first, let schedule = try LiveSchedule(run.scheduleKey, in: transaction) else { return }
+        try schedule.end(run, as: state)
+        try schedule.save()
+    }
+}

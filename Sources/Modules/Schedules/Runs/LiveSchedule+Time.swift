@@ -1,0 +1,149 @@
+import Identifiers
+import Records
+import StateMachine
+
+/// A schedule's definition, ready to say what is due.
+struct Plan {
+    let timetable: Timetable
+    let misfire: Misfire
+    /// Seconds of jitter.
+    let delay: Int64
+    /// The last instant that is due.
+    let present: Int64
+}
+
+/// What time does to a schedule.
+extension LiveSchedule {
+    /// Instants that one command looks at.
+    static let walkLimit = 2_000
+    /// Milliseconds until a broken schedule is tried again.
+    private static let retryDelay: Int64 = 60_000
+
+    /// - Returns: nil for a schedule that does not go by time.
+    /// - Throws: a rejection that says why its instants cannot be worked out.
+    func plan() throws -> Plan? {
+        let definition = try ScheduleDefinition(row.definition)
+        guard let timing = definition.timing else { return nil }
+        let delay = definition.delay(of: row.name, tenantID: row.tenantID)
+        let timetable = try transaction.runtime(Scheduler.self).timetable(timing, tenantID: row.tenantID, in: state)
+        return Plan(timetable: timetable, misfire: definition.misfire, delay: delay, present: now.seconds - delay)
+    }
+
+    /// Does something with the plan, and then works out when to wake next. Without a plan the schedule is broken, and
+    /// keeps its place: once it is mended, what it has lost meanwhile is a misfire like any other.
+    private func withPlan(_ body: (Plan) throws -> Void) throws {
+        guard progress.state != .paused else { return }
+        (progress.state, progress.reason, progress.wakesAt, progress.nextRunAt) = (.active, nil, nil, nil)
+        let found: Plan?
+        do {
+            found = try plan()
+        } catch let rejection as Rejection {
+            (progress.state, progress.reason, progress.wakesAt) = (.broken, rejection.reason, now + Self.retryDelay)
+            return
+        }
+        guard let plan = found else { return }
+        try body(plan)
+        var next = plan.timetable.next(after: progress.settled)
+        progress.wakesAt = next.map { GroupTime(seconds: $0.time + plan.delay) }
+        if next == nil { progress.state = .finished }
+        for _ in 0..<400 {
+            guard let skipped = next, skipped.skipReason != nil else { break }
+            next = plan.timetable.next(after: skipped.end)
+            transaction.work += 1
+        }
+        progress.nextRunAt = next.flatMap { $0.skipReason == nil ? GroupTime(seconds: $0.time + plan.delay) : nil }
+    }
+
+    private var isAwake: Bool { progress.wakesAt.map { $0 <= now } ?? false }
+
+    /// Deals with the next instant if it is due; after an outage, with all that are.
+    func fire() throws {
+        guard isAwake else { return }
+        try withPlan { plan in
+            guard let first = plan.timetable.next(after: progress.settled), first.time <= plan.present else { return }
+            guard plan.present - first.time <= plan.misfire.lateAfter else { return try catchUp(plan) }
+            try take(first, cause: .time, queues: false)
+            progress.settled = first.end
+        }
+    }
+
+    /// Works out the next instant after a change of the definition or the calendar. The change makes nothing due that
+    /// lies before it.
+    func replan() throws {
+        let isBehind = isAwake || progress.state == .broken
+        try withPlan { plan in
+            if !isBehind, !(plan.present...now.seconds).contains(progress.settled) { progress.settled = plan.present }
+        }
+    }
+
+    func pause(reason: String?) {
+        (progress.state, progress.reason, progress.wakesAt, progress.nextRunAt) = (.paused, reason, nil, nil)
+    }
+
+    /// - Parameter catchesUp: whether the instants of the pause are a misfire. Otherwise they are skipped.
+    func resume(catchesUp: Bool) throws {
+        guard progress.state == .paused else { return }
+        progress.state = .active
+        try withPlan { plan in
+            guard !catchesUp else { return }
+            let (passed, hasMore) = walk(plan, through: plan.present)
+            try leaveOut(passed, as: .skipped, reason: "paused", hasMore: hasMore)
+            progress.settled = max(progress.settled, plan.present)
+        }
+    }
+
+    func run(at occurrence: Occurrence, cause: RunCause) -> RunRecord {
+        var run = run(Zone.text(ofUTC: occurrence.time), cause: cause, at: GroupTime(seconds: occurrence.time))
+        run.reason = occurrence.note
+        return run
+    }
+
+    // MARK: Outages
+
+    private func walk(_ plan: Plan, through last: Int64) -> (found: [Occurrence], hasMore: Bool) {
+        let walked = plan.timetable.occurrences(after: progress.settled, through: last, limit: Self.walkLimit)
+        transaction.work += walked.found.count / 8
+        return walked
+    }
+
+    private func catchUp(_ plan: Plan) throws {
+        let (due, hasMore) = walk(plan, through: plan.present)
+        let reason = "it was not fired in time"
+        if hasMore {
+            // The newest ones may still run. They are looked at again by the next command, with those behind them.
+            let horizon = plan.present - plan.misfire.within - Misfire.reach
+            let isAncient = due[due.count - 1].end < horizon
+            let old = isAncient ? due : due.dropLast(Int(Misfire.reach) + 1)
+            try leaveOut(old, as: .missed, reason: reason, hasMore: isAncient)
+            progress.settled = isAncient ? horizon : old[old.count - 1].end
+            return
+        }
+        let first = plan.misfire.firstToRun(of: due, at: plan.present) ?? .max
+        try leaveOut(due.filter { $0.time < first }, as: .missed, reason: reason, hasMore: false)
+        for occurrence in due where occurrence.time >= first {
+            let isLate = plan.present - occurrence.time > plan.misfire.lateAfter
+            try take(occurrence, cause: isLate ? .catchUp : .time, queues: plan.misfire.policy == .all)
+        }
+        progress.settled = due.last?.end ?? progress.settled
+    }
+
+    /// - Parameter queues: whether it waits for its turn whatever the overlap policy says.
+    private func take(_ occurrence: Occurrence, cause: RunCause, queues: Bool) throws {
+        let run = run(at: occurrence, cause: cause)
+        if let reason = occurrence.skipReason { return try leaveOut(run, as: .skipped, reason: reason) }
+        // A back-fill may have come first.
+        guard try !has(run) else { return }
+        if queues, progress.queued < RunLimits.most { try enqueue(run) } else { try admit(run) }
+    }
+
+    /// One row for those of these instants that would have run.
+    ///
+    /// - Parameter hasMore: whether others follow them that were not counted.
+    private func leaveOut(_ occurrences: [Occurrence], as outcome: RunState, reason: String, hasMore: Bool) throws {
+        let lost = occurrences.filter { $0.skipReason == nil }
+        guard let first = lost.first, let last = lost.last else { return }
+        var run = run(at: first, cause: .time)
+        (run.count, run.lastScheduledAt) = (Int64(lost.count), GroupTime(seconds: last.time))
+        try leaveOut(run, as: outcome, reason: hasMore ? reason + "; later ones were not counted" : reason)
+    }
+}

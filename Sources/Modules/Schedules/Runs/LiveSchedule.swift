@@ -1,0 +1,205 @@
+import Identifiers
+import JSON
+import Records
+import StateMachine
+
+/// One schedule within one transaction. Rows of runs are written at once; its own progress by `save`.
+final class LiveSchedule {
+    let transaction: Transaction
+    private(set) var row: ScheduleRecord
+    var progress: ScheduleProgress
+
+    init(_ row: ScheduleRecord, in transaction: Transaction) {
+        self.transaction = transaction
+        self.row = row
+        progress = row.progress
+    }
+
+    /// Nil if it is gone.
+    convenience init?(_ key: Key, in transaction: Transaction) throws {
+        guard let row = try transaction.state.rows(ScheduleRecord.self).get(key) else { return nil }
+        self.init(row, in: transaction)
+    }
+
+    var state: any GroupState { transaction.state }
+    var now: GroupTime { transaction.now }
+
+    /// Drops the oldest runs beyond those that are kept, and says when there is something to do next.
+    func save() throws {
+        if progress.over > row.limits.kept {
+            for run in try state.runs(RunRecord.over, of: row.key, limit: Int(progress.over - row.limits.kept)) {
+                try transaction.emit(RunRemoved(run.key))
+                progress.over -= 1
+            }
+        }
+        progress.dueAt = canGoOn ? min(now, progress.wakesAt ?? now) : progress.wakesAt
+        guard progress != row.progress else { return }
+        try transaction.emit(ScheduleAdvanced(key: row.key, progress: progress))
+        row.progress = progress
+    }
+
+    /// Takes another definition.
+    func replace(by changed: ScheduleRecord) throws {
+        row = changed
+        row.progress = progress
+        try transaction.emit(ScheduleSaved(row))
+    }
+
+    // MARK: Runs that come
+
+    /// A run that has no row yet.
+    func run(_ name: String, cause: RunCause, at time: GroupTime) -> RunRecord {
+        RunRecord.make { run in
+            (run.scheduleKey, run.scheduleName) = (row.key, row.name)
+            (run.tenantID, run.processID) = (row.tenantID, row.processID)
+            (run.runID, run.cause) = ("\(row.name)@\(name)", cause)
+            (run.scheduledAt, run.lastScheduledAt) = (time, time)
+        }
+    }
+
+    /// Whether a run with the same id waits, runs or has completed, as far as rows are kept.
+    func has(_ run: RunRecord) throws -> Bool {
+        try state.rows(RunRecord.self).scan(RunRecord.identified, [.key(row.key), .text(run.runID)])
+            .contains { [.queued, .running, .completed].contains($0.state) }
+    }
+
+    /// Whether the overlap policy takes another run.
+    var hasRoom: Bool {
+        row.limits.cancelsOthers || progress.running + progress.queued < row.limits.running + row.limits.queued
+    }
+
+    /// Has a run wait for its turn, or skips it, as the overlap policy says.
+    func admit(_ run: RunRecord) throws {
+        guard hasRoom else {
+            let reason = row.limits.queued > 0 ? "the queue is full" : "an earlier run has not ended"
+            return try leaveOut(run, as: .skipped, reason: reason)
+        }
+        if row.limits.cancelsOthers {
+            try dropQueued(reason: "a later run took its place")
+            progress.mustCancel = progress.running > 0
+        }
+        try enqueue(run)
+    }
+
+    @discardableResult
+    func enqueue(_ run: RunRecord) throws -> RunRecord {
+        var run = run
+        run.key = transaction.newKey()
+        try transaction.emit(RunSaved(run))
+        progress.queued += 1
+        progress.lastRun = run.key
+        return run
+    }
+
+    /// Notes what does not run. The same reason again and again takes one row, so that it pushes out no real runs.
+    func leaveOut(_ run: RunRecord, as outcome: RunState, reason: String) throws {
+        var run = run
+        if var last = try progress.lastRun.flatMap(state.rows(RunRecord.self).get), last.state == outcome,
+            last.reason == reason
+        {
+            (last.count, last.lastScheduledAt) = (last.count + run.count, run.lastScheduledAt)
+            run = last
+        } else {
+            run.key = transaction.newKey()
+            progress.over += 1
+            progress.lastRun = run.key
+        }
+        (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason, now, [])
+        try transaction.emit(RunSaved(run))
+    }
+
+    func dropQueued(reason: String) throws {
+        guard progress.queued > 0 else { return }
+        for run in try state.runs(RunRecord.queued, of: row.key) { try end(run, as: .skipped, reason: reason) }
+        progress.mustCancel = false
+    }
+
+    // MARK: Runs that start and end
+
+    /// Whether a run that waits can start, or can have others make way.
+    private var canGoOn: Bool {
+        progress.state != .paused && progress.queued > 0
+            && (progress.mustCancel || progress.running < row.limits.running)
+    }
+
+    /// Starts the run that has waited longest, if it is its turn. Only one: a refusal takes back the whole transaction.
+    ///
+    /// - Parameter refusal: why this was just refused.
+    func startNext(refusal: String?) throws {
+        guard canGoOn, let run = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
+        let mustCancel = progress.mustCancel
+        progress.mustCancel = false
+        if let refusal { return try end(run, as: .failed, reason: String(refusal.unicodeScalars.prefix(500))) }
+        if mustCancel {
+            for instance in try state.runs(RunRecord.running, of: row.key).compactMap(\.instanceKey) {
+                try withEngine { try $0.cancel(instance, in: transaction) }
+            }
+        }
+        if canGoOn { try start(run) }
+    }
+
+    /// - Returns: the instance.
+    @discardableResult
+    func start(_ run: RunRecord) throws -> Key {
+        let order = try order(for: run)
+        let (instance, outcome) = try withEngine { try $0.start(order, in: transaction) }
+        var run = run
+        (run.state, run.instanceKey, run.startedAt) = (.running, instance, now)
+        (run.processID, run.variables) = (row.processID, [])
+        try transaction.emit(RunSaved(run))
+        progress.queued -= 1
+        progress.running += 1
+        if outcome != .running { try end(run, as: outcome) }
+        return instance
+    }
+
+    /// Ends a run that waits or runs.
+    func end(_ run: RunRecord, as outcome: RunState, reason: String? = nil) throws {
+        if run.state == .queued { progress.queued -= 1 } else { progress.running -= 1 }
+        progress.over += 1
+        var run = run
+        (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason ?? run.reason, now, [])
+        try transaction.emit(RunSaved(run))
+    }
+
+    /// The engine may end other runs of this schedule meanwhile, which changes its row.
+    private func withEngine<Value>(_ body: (any RunEngine) throws -> Value) throws -> Value {
+        try save()
+        let work = transaction.work
+        let value = try body(transaction.runtime(Scheduler.self).engine)
+        transaction.work += work
+        row = try state.rows(ScheduleRecord.self).get(row.key) ?? row
+        progress = row.progress
+        return value
+    }
+
+    private func order(for run: RunRecord) throws -> StartOrder {
+        let definition = try ScheduleDefinition(row.definition)
+        var variables = definition.variables
+        for member in (try? JSONParser.parse(run.variables))?.objectValue?.members ?? [] {
+            variables.set(member.key, member.value)
+        }
+        let about = JSONValue(members: [
+            "name": .string(row.name), "runId": .string(run.runID), "cause": .string(run.cause.word),
+            "scheduledAt": .string(Zone.text(ofUTC: run.scheduledAt.seconds)),
+        ])
+        variables.set(ScheduleDefinition.runVariable, about)
+        return StartOrder(
+            processID: row.processID,
+            version: definition.version,
+            tenantID: row.tenantID,
+            businessID: run.runID,
+            tag: StartOrder.tagPrefix + row.name,
+            variables: variables.members.map {
+                .init(name: $0.key, value: CanonicalJSON.text($0.value.serialized()[...]))
+            }
+        )
+    }
+}
+
+extension GroupTime {
+    init(seconds: Int64) { self.init(seconds * 1_000) }
+
+    /// Whole seconds since 1970.
+    var seconds: Int64 { rawValue / 1_000 }
+}

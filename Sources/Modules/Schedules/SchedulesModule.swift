@@ -1,0 +1,90 @@
+package import FEEL
+package import Identifiers
+import Records
+package import StateMachine
+
+extension Module {
+    /// Schedules, their calendars and their runs. Only `Scheduler.home` has any.
+    package static let schedules = Module(
+        "schedules",
+        eventNumbers: 1_500...1_599,
+        records: [ScheduleRecord.self, CalendarRecord.self, RunRecord.self],
+        views: [.schedule, .calendar, .scheduleRun],
+        events: [
+            ScheduleSaved.self, ScheduleAdvanced.self, ScheduleRemoved.self, RunSaved.self, RunRemoved.self,
+            CalendarSaved.self, CalendarFollowed.self, CalendarRemoved.self,
+        ],
+        commands: [
+            SaveSchedule.self, DeleteSchedule.self, PauseSchedule.self, RunSchedule.self, BackfillSchedule.self,
+            ChangeCalendar.self, PreviewSchedule.self,
+        ],
+        internalCommands: [AdvanceSchedule.self, FollowCalendar.self, HaltSchedule.self],
+        answers: [ScheduleAnswer.self, SchedulePreview.self],
+        metrics: [
+            EventMetric(.runsStarted, "thalweg_schedule_runs_started_total", "Runs that schedules have started."),
+            EventMetric(.runsFailed, "thalweg_schedule_runs_failed_total", "Runs that could not be started."),
+            EventMetric(.runsSkipped, "thalweg_schedule_skips_total", "How often a schedule has skipped runs."),
+        ]
+    )
+}
+
+/// The schedules at work in their group. What is due follows from their rows and the time alone, so a new leader finds
+/// what the last one did not commit, and nothing else.
+package final class Scheduler: ModuleRuntime {
+    /// The group that has all schedules, and the instances that they start.
+    package static let home: GroupID = 1
+    private static let cachedCalendars = 64
+
+    let engine: any RunEngine
+    private let rules: any TimeZoneRules
+    /// With the text that each was read from: what a rollback leaves here does no harm.
+    private var calendars: [Key: (definition: [UInt8], calendar: WorkCalendar)] = [:]
+
+    package init(engine: any RunEngine, rules: any TimeZoneRules) {
+        self.engine = engine
+        self.rules = rules
+    }
+
+    /// - Throws: a rejection if the zone or the calendar is not there.
+    func timetable(_ timing: Timing, tenantID: String, in state: any GroupState) throws -> Timetable {
+        guard let name = timing.calendar else { return try Timetable(timing, calendar: nil, rules: rules) }
+        guard let row = try state.calendar(name, tenantID: tenantID) else {
+            throw Rejection(.notFound, "Expected a calendar '\(name)' in tenant '\(tenantID)'; create it first")
+        }
+        if calendars[row.key]?.definition != row.definition {
+            if calendars.count >= Self.cachedCalendars { calendars.removeAll() }
+            calendars[row.key] = (row.definition, try WorkCalendar(row.definition))
+        }
+        return try Timetable(timing, calendar: calendars[row.key]?.calendar, rules: rules)
+    }
+
+    // MARK: What happens by itself
+
+    package func due(_ state: any GroupState, now: GroupTime, limit: Int, endsLeases: Bool) throws -> [InternalCommand]
+    {
+        let schedules = try state.scan(
+            Scan<ScheduleRecord>(index: ScheduleRecord.due, through: now.rawValue, limit: limit)
+        )
+        let changed = try state.rows(CalendarRecord.self).scan(CalendarRecord.changed, limit: limit)
+        return changed.map { InternalCommand(FollowCalendar(key: $0.key)) }
+            + schedules.map { InternalCommand(AdvanceSchedule(key: $0.key)) }
+    }
+
+    package func nextDueTime(_ state: any GroupState) throws -> GroupTime? {
+        guard try state.rows(CalendarRecord.self).scan(CalendarRecord.changed, limit: 1).isEmpty else { return 0 }
+        return try state.rows(ScheduleRecord.self).scan(ScheduleRecord.due, limit: 1).first?.progress.dueAt
+    }
+
+    // MARK: Quarantine
+
+    package func knows(_ kind: ExecutionMark.Kind) -> Bool { kind == .schedule }
+
+    package func quarantine(_ mark: ExecutionMark, reason: String, in state: any GroupState) throws -> InternalCommand?
+    {
+        let key = Key(mark.id)
+        guard try state.quarantine(subject: HaltSchedule.subject(key)) == nil,
+            try state.rows(ScheduleRecord.self).get(key) != nil || state.rows(CalendarRecord.self).get(key) != nil
+        else { return nil }
+        return InternalCommand(HaltSchedule(key: key, reason: reason))
+    }
+}

@@ -1,0 +1,71 @@
+import Identifiers
+import Records
+import StateMachine
+
+@testable import Schedules
+
+/// The events of schedules.
+extension CodingSamples {
+    private static let progress = ScheduleProgress(
+        state: .paused,
+        reason: text,
+        settled: 1,
+        wakesAt: 2,
+        nextRunAt: 3,
+        dueAt: 4,
+        queued: 5,
+        running: 6,
+        over: 7,
+        lastRun: other,
+        mustCancel: true
+    )
+
+    private static let schedule = ScheduleRecord(
+        key: key,
+        name: "n",
+        tenantID: "t",
+        definition: [0x7B, 0x7D],
+        processID: "p",
+        summary: "s",
+        calendar: "c",
+        changedAt: 8,
+        progress: progress
+    )
+
+    private static let run = RunRecord(
+        key: key,
+        scheduleKey: other,
+        scheduleName: "n",
+        tenantID: "t",
+        processID: "p",
+        runID: "n@1",
+        cause: .backfill,
+        state: .canceled,
+        reason: text,
+        scheduledAt: 1,
+        count: 2,
+        lastScheduledAt: 3,
+        instanceKey: key,
+        startedAt: 4,
+        endedAt: 5,
+        variables: [0x7B, 0x7D]
+    )
+
+    private static let calendar = CalendarRecord(
+        key: key,
+        name: "c",
+        tenantID: "t",
+        definition: [0x7B, 0x7D],
+        version: 2,
+        changedAt: 3,
+        followedThrough: other
+    )
+
+    static let schedules: [(name: String, event: any EventKind)] = [
+        ("scheduleSaved", ScheduleSaved(schedule)), ("scheduleSaved-empty", ScheduleSaved(.blank)),
+        ("scheduleAdvanced", ScheduleAdvanced(key: key, progress: progress)), ("scheduleRemoved", ScheduleRemoved(key)),
+        ("runSaved", RunSaved(run)), ("runSaved-empty", RunSaved(.blank)), ("runRemoved", RunRemoved(key)),
+        ("calendarSaved", CalendarSaved(calendar)), ("calendarFollowed", CalendarFollowed(key: key, through: other)),
+        ("calendarRemoved", CalendarRemoved(key)),
+    ]
+}

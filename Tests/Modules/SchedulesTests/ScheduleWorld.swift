@@ -1,0 +1,234 @@
+import FEEL
+import Foundation
+import Identifiers
+import JSON
+import PlainState
+import Records
+import StateMachine
+import Synchronization
+import Testing
+
+@testable import Schedules
+
+/// Zones of the system, which a test can take away.
+final class TestZones: TimeZoneRules {
+    private static let rules = TZifRules(
+        ["Europe/Berlin", "America/Santiago", "Australia/Lord_Howe"].reduce(into: [:]) { zones, name in
+            zones[name] = FileManager.default.contents(atPath: "/usr/share/zoneinfo/\(name)")
+                .flatMap { TZifZone(bytes: Array($0)) }
+        }
+    )
+
+    let areGone = Mutex(false)
+
+    func offsetSeconds(zone: String, utcEpochSeconds: Int64) -> Int? {
+        areGone.withLock { $0 } ? nil : Self.rules.offsetSeconds(zone: zone, utcEpochSeconds: utcEpochSeconds)
+    }
+
+    func offsetSeconds(zone: String, localEpochSeconds: Int64) -> Int? {
+        areGone.withLock { $0 } ? nil : Self.rules.offsetSeconds(zone: zone, localEpochSeconds: localEpochSeconds)
+    }
+}
+
+/// Instances of the process `quick` end at once, those of others when a test says so. The real engine is behind the
+/// schedules of the end-to-end tests.
+final class TestEngine: RunEngine {
+    let orders = Mutex<[StartOrder]>([])
+    let failure = Mutex<(any Error)?>(nil)
+
+    func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) -> Bool {
+        processID != "missing"
+    }
+
+    func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState) {
+        if let failure = failure.withLock({ $0 }) { throw failure }
+        orders.withLock { $0.append(order) }
+        return (transaction.newKey(), order.processID == "quick" ? .completed : .running)
+    }
+
+    func cancel(_ instance: Key, in transaction: Transaction) throws {
+        try Scheduler.instanceEnded(instance, as: .canceled, in: transaction)
+    }
+}
+
+/// Stands for whatever the engine does in a transaction of its own.
+struct EngineStep: InternalCommandKind {
+    static let number: UInt8 = 0
+
+    let body: @Sendable (Transaction) throws -> Void
+
+    var mark: ExecutionMark { .none }
+    init(_ body: @escaping @Sendable (Transaction) throws -> Void) { self.body = body }
+    init(from reader: inout ByteReader) throws { throw DecodingFailure("Expected it to stay here") }
+    func write(to writer: inout ByteWriter) {}
+    func execute(in transaction: Transaction) throws { try body(transaction) }
+    static func == (left: Self, right: Self) -> Bool { true }
+    func hash(into hasher: inout Hasher) {}
+}
+
+/// A leader that does what is due as a replica would, and a follower that gets its events as bytes.
+final class ScheduleWorld {
+    static let address = ScheduleAddress("s", tenantID: defaultTenantID)
+    private static let catalogue = Catalogue([.schedules])
+
+    let (engine, zones) = (TestEngine(), TestZones())
+    private(set) var (state, follower) = (PlainState(), PlainState())
+    private(set) var now: GroupTime
+    private var counter: Int64 = 0
+    private lazy var machine = newMachine()
+
+    /// It begins on a Monday at noon.
+    init(at time: String = "2026-01-05T12:00:00Z") throws { now = GroupTime(seconds: try Self.seconds(time)) }
+
+    static func seconds(_ time: String) throws -> Int64 {
+        try #require(FEELDateTime(time)?.epochSeconds(FixedOffsetRules()))
+    }
+
+    private func newMachine() -> GroupMachine {
+        GroupMachine(group: 1, catalogue: Self.catalogue, runtimes: [Scheduler(engine: engine, rules: zones)])
+    }
+
+    /// The follower leads from here on, and knows nothing but its rows.
+    func changeLeader() {
+        swap(&state, &follower)
+        machine = newMachine()
+    }
+
+    // MARK: Doing
+
+    private func process(_ input: MachineInput) throws -> Answer? {
+        try state.setSavepoint()
+        do {
+            let result = try machine.process(input, state: state, now: now, keyCounter: &counter)
+            for event in result.events {
+                var writer = ByteWriter()
+                event.write(to: &writer)
+                var reader = ByteReader(writer.bytes)
+                try Self.catalogue.event(from: &reader).apply(to: follower)
+            }
+            return result.answer
+        } catch {
+            try state.rollBackToSavepoint()
+            throw error
+        }
+    }
+
+    @discardableResult
+    func send(_ command: some CommandKind, by access: Access? = nil) throws -> Answer? {
+        let id = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: 1)
+        let signed = Command(command, by: access.map { Requester($0) } ?? Requester())
+        let answer = try process(.client(RequestedCommand(id: id, command: signed)))
+        try settle()
+        return answer
+    }
+
+    /// - Parameter properties: those of a definition in JSON, but for its process.
+    static func definition(_ properties: String, of process: String = "slow") -> [UInt8] {
+        Array(#"{"processDefinitionId":"\#(process)",\#(properties)}"#.utf8)
+    }
+
+    @discardableResult
+    func save(_ properties: String, of process: String = "slow", as name: String = "s") throws -> ScheduleAnswer? {
+        let target = ScheduleAddress(name, tenantID: defaultTenantID)
+        return try send(SaveSchedule(target, definition: Self.definition(properties, of: process)))?.as(
+            ScheduleAnswer.self
+        )
+    }
+
+    /// Saves the calendar `c`.
+    func saveCalendar(_ definition: String) throws {
+        try send(ChangeCalendar(ScheduleAddress("c", tenantID: defaultTenantID), definition: Array(definition.utf8)))
+    }
+
+    func engineStep(_ body: @escaping @Sendable (Transaction) throws -> Void) throws {
+        _ = try process(.scheduled(InternalCommand(EngineStep(body))))
+        try settle()
+    }
+
+    /// Ends the instance of the oldest run.
+    func finish(as outcome: RunState = .completed) throws {
+        let instance = try #require(try runs.first { $0.state == .running }?.instanceKey)
+        try engineStep { try Scheduler.instanceEnded(instance, as: outcome, in: $0) }
+    }
+
+    /// Time passes while the leader is there.
+    func pass(seconds: Int64) throws {
+        let end = now + seconds * 1_000
+        while let due = try machine.nextDueTime(state), due <= end { try jump(milliseconds: max(1, due - now)) }
+        now = max(now, end)
+    }
+
+    /// Time passes at once, as in an outage.
+    func jump(seconds: Int64 = 0, milliseconds: Int64 = 0) throws {
+        now = now + (seconds * 1_000 + milliseconds)
+        try settle()
+    }
+
+    private func settle() throws {
+        for _ in 0..<5_000 {
+            guard let command = try machine.due(state, now: now, limit: 1, endsLeases: true).first else {
+                return try check()
+            }
+            do {
+                _ = try process(.scheduled(command))
+            } catch let rejection as Rejection {
+                _ = try process(.scheduled(try #require(command.content.refused(because: rejection.reason))))
+            } catch let fault as ExecutionFault {
+                let halt = try machine.quarantine(command.content.mark, reason: fault.description, in: state)
+                _ = try process(.scheduled(try #require(halt)))
+            }
+        }
+        throw ExecutionFault("Expected the schedules to come to rest")
+    }
+
+    /// What holds whenever nothing is due.
+    private func check() throws {
+        #expect(state.digest == follower.digest)
+        let runs = try runs
+        for schedule in try state.rows(ScheduleRecord.self).scan(limit: .max) {
+            let (own, progress) = (runs.filter { $0.scheduleKey == schedule.key }, schedule.progress)
+            #expect(own.count { $0.state == .queued } == progress.queued)
+            #expect(own.count { $0.state == .running } == progress.running)
+            #expect(own.count { $0.endedAt != nil } == progress.over && progress.over <= schedule.limits.kept)
+            #expect(progress.state == .paused || progress.queued == 0 || progress.running >= schedule.limits.running)
+        }
+    }
+
+    // MARK: Looking
+
+    var runs: [RunRecord] { get throws { try state.rows(RunRecord.self).scan(limit: .max) } }
+    var schedule: ScheduleRecord { get throws { try state.existingSchedule("s", tenantID: defaultTenantID) } }
+    var started: [String] { engine.orders.withLock { $0.map(\.businessID) } }
+
+    /// Each run like `12:01 missed×3`.
+    var story: [String] {
+        get throws {
+            try runs.map { run in
+                let time = Zone.text(ofUTC: run.scheduledAt.seconds).dropFirst(11).prefix(5)
+                return "\(time) \(run.state)" + (run.count > 1 ? "×\(run.count)" : "")
+            }
+        }
+    }
+
+    /// The next instants of a definition like `03-29T01:00`, in UTC, with a minus before those that are skipped.
+    func preview(_ properties: String, from: String, count: Int64) throws -> (times: [String], reasons: [String]) {
+        let command = PreviewSchedule(Self.address, definition: Self.definition(properties), from: from, count: count)
+        let items = try #require(try send(command)?.as(SchedulePreview.self)).items
+        let times = items.map {
+            ($0.startsAt == nil ? "-" : "") + Zone.text(ofUTC: $0.time.seconds).dropFirst(5).prefix(11)
+        }
+        return (times, items.compactMap(\.reason))
+    }
+}
+
+/// The reason of the rejection that is expected.
+func refusal(_ code: Rejection.Code = .invalidArgument, _ body: () throws -> Void) -> String {
+    do {
+        try body()
+        return "nothing was refused"
+    } catch let rejection as Rejection where rejection.code == code {
+        return rejection.reason
+    } catch {
+        return "another kind of failure"
+    }
+}
