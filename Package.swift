@@ -255,6 +255,12 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "DropFolders",
+            dependencies: ["Gateway", "Hashing", "Outcomes", "Schedules", "StateMachine", logging],
+            path: "Sources/Edges/DropFolders",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Fleet",
             dependencies: [
                 "JSON", nioCore, nioHTTP1, nioSSL, .product(name: "AsyncHTTPClient", package: "async-http-client"),
@@ -338,7 +344,7 @@ let package = Package(
             name: "thalweg",
             dependencies: [
                 "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Fleet", "Gateway", "HTTPAPI",
-                "Node", argumentParser, logging, lifecycle, nioCore, nioPosix, unixSignals,
+                "Node", "DropFolders", argumentParser, logging, lifecycle, nioCore, nioPosix, unixSignals,
             ],
             path: "Sources/Tools/thalweg",
             swiftSettings: settings,
@@ -473,7 +479,8 @@ let package = Package(
         .testTarget(
             name: "SchedulesTests",
             dependencies: [
-                "FEEL", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Schedules", "StateMachine",
+                "FEEL", "Hashing", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Schedules",
+                "StateMachine",
             ],
             path: "Tests/Modules/SchedulesTests",
             swiftSettings: settings

@@ -50,5 +50,15 @@ extension ScheduledInstances: EngineObserver {
         try Scheduler.instanceEnded(key, as: state(of: key, in: transaction), in: transaction)
     }
 
-    func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws {}
+    func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws {
+        try Scheduler.messagePublished(named: message.name, tenantID: message.tenantID, in: transaction) {
+            PublishedMessage(
+                key: message.key,
+                name: message.name,
+                correlationKey: message.correlationKey,
+                id: message.messageID,
+                variables: message.variables.entries.map { .init(name: $0.name, value: $0.value) }
+            )
+        }
+    }
 }

@@ -32,6 +32,25 @@ package struct StartOrder: Hashable, Sendable {
     package struct Variable: Hashable, Sendable {
         package let name: String
         package let value: [UInt8]
+
+        package init(name: String, value: [UInt8]) {
+            self.name = name
+            self.value = value
+        }
+    }
+}
+
+/// A message as schedules see it.
+package struct PublishedMessage: Sendable {
+    let key: Key
+    let name: String
+    let correlationKey: String
+    let id: String?
+    let variables: [StartOrder.Variable]
+
+    /// - Parameter id: what its sender calls it, if anything.
+    package init(key: Key, name: String, correlationKey: String, id: String?, variables: [StartOrder.Variable]) {
+        (self.key, self.name, self.correlationKey, self.id, self.variables) = (key, name, correlationKey, id, variables)
     }
 }
 
@@ -44,5 +63,19 @@ extension Scheduler {
         guard let run = runs.first, let schedule = try LiveSchedule(run.scheduleKey, in: transaction) else { return }
         try schedule.end(run, as: state)
         try schedule.save()
+    }
+
+    /// - Parameter message: asked only if a schedule waits for it.
+    package static func messagePublished(
+        named name: String,
+        tenantID: String,
+        in transaction: Transaction,
+        _ message: () -> PublishedMessage
+    ) throws {
+        for row in try transaction.state.schedules(waitingFor: .message(name: name), tenantID: tenantID) {
+            let schedule = LiveSchedule(row, in: transaction)
+            try schedule.receive(message())
+            try schedule.save()
+        }
     }
 }

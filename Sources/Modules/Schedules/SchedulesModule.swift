@@ -8,18 +8,18 @@ extension Module {
     package static let schedules = Module(
         "schedules",
         eventNumbers: 1_500...1_599,
-        records: [ScheduleRecord.self, CalendarRecord.self, RunRecord.self],
+        records: [ScheduleRecord.self, CalendarRecord.self, RunRecord.self, DeliveryRecord.self],
         views: [.schedule, .calendar, .scheduleRun],
         events: [
             ScheduleSaved.self, ScheduleAdvanced.self, ScheduleRemoved.self, RunSaved.self, RunRemoved.self,
-            CalendarSaved.self, CalendarFollowed.self, CalendarRemoved.self,
+            CalendarSaved.self, CalendarFollowed.self, CalendarRemoved.self, DeliverySaved.self, DeliveryRemoved.self,
         ],
         commands: [
             SaveSchedule.self, DeleteSchedule.self, PauseSchedule.self, RunSchedule.self, BackfillSchedule.self,
-            ChangeCalendar.self, PreviewSchedule.self,
+            ChangeCalendar.self, PreviewSchedule.self, DeliverWebhook.self, OfferFile.self,
         ],
-        internalCommands: [AdvanceSchedule.self, FollowCalendar.self, HaltSchedule.self],
-        answers: [ScheduleAnswer.self, SchedulePreview.self],
+        internalCommands: [AdvanceSchedule.self, FollowCalendar.self, HaltSchedule.self, ForgetDeliveries.self],
+        answers: [ScheduleAnswer.self, SchedulePreview.self, FileVerdict.self],
         metrics: [
             EventMetric(.runsStarted, "thalweg_schedule_runs_started_total", "Runs that schedules have started."),
             EventMetric(.runsFailed, "thalweg_schedule_runs_failed_total", "Runs that could not be started."),
@@ -66,13 +66,24 @@ package final class Scheduler: ModuleRuntime {
             Scan<ScheduleRecord>(index: ScheduleRecord.due, through: now.rawValue, limit: limit)
         )
         let changed = try state.rows(CalendarRecord.self).scan(CalendarRecord.changed, limit: limit)
-        return changed.map { InternalCommand(FollowCalendar(key: $0.key)) }
+        let mayForget = try nextForgetting(state).map { $0 <= now } ?? false
+        return (mayForget ? [InternalCommand(ForgetDeliveries())] : [])
+            + changed.map { InternalCommand(FollowCalendar(key: $0.key)) }
             + schedules.map { InternalCommand(AdvanceSchedule(key: $0.key)) }
     }
 
     package func nextDueTime(_ state: any GroupState) throws -> GroupTime? {
         guard try state.rows(CalendarRecord.self).scan(CalendarRecord.changed, limit: 1).isEmpty else { return 0 }
-        return try state.rows(ScheduleRecord.self).scan(ScheduleRecord.due, limit: 1).first?.progress.dueAt
+        let schedule = try state.rows(ScheduleRecord.self).scan(ScheduleRecord.due, limit: 1).first
+        return [schedule?.progress.dueAt, try nextForgetting(state)].compactMap { $0 }.min()
+    }
+
+    /// Nil, too, while that is quarantined: it would be due for ever.
+    private func nextForgetting(_ state: any GroupState) throws -> GroupTime? {
+        guard let first = try state.rows(DeliveryRecord.self).scan(DeliveryRecord.expiry, limit: 1).first,
+            try state.quarantine(subject: Quarantine.subject(ofUpkeep: ForgetDeliveries().mark)) == nil
+        else { return nil }
+        return first.expiresAt
     }
 
     // MARK: Quarantine

@@ -154,6 +154,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Console") var console: ConsoleOptions
 
+    @OptionGroup(title: "Schedules") var drops: DropFolderOptions
+
     mutating func run() async throws {
         let retention = try retentionDuration()
         let ahead = try clockAheadDuration()
@@ -276,6 +278,8 @@ struct ServeCommand: AsyncParsableCommand {
                 stop.serverListens()
             }
         )
+        let dropWatch = drops.watch(for: node, logger: logger)
+        defer { dropWatch?.cancel() }
         let opening = node.isSingle ? OpeningWatch(node: node, data: data, stop: stop, logger: logger) : nil
         let group = ServiceGroup(
             configuration: .init(

@@ -516,4 +516,5 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(ScheduleRecord.blank)
     try state.insert(CalendarRecord.blank)
     try state.insert(RunRecord.blank)
+    try state.insert(DeliveryRecord.blank)
 }

@@ -66,7 +66,7 @@ import Testing
             if rejection?.reason.contains("for nodes only") == true { forNodes.insert(kind.name) }
         }
 
-        #expect(forNodes == ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT"])
+        #expect(forNodes == ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "DELIVER_WEBHOOK", "OFFER_FILE"])
     }
 
     @Test func `rights come through groups and roles, and travel unchanged`() throws {

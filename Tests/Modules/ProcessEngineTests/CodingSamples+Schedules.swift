@@ -29,7 +29,9 @@ extension CodingSamples {
         summary: "s",
         calendar: "c",
         changedAt: 8,
-        progress: progress
+        progress: progress,
+        source: "w",
+        secret: [9]
     )
 
     private static let run = RunRecord(
@@ -61,11 +63,22 @@ extension CodingSamples {
         followedThrough: other
     )
 
+    private static let delivery = DeliveryRecord(
+        key: key,
+        scheduleKey: other,
+        runID: "n@1",
+        claim: "c",
+        outcome: .failed,
+        repeatsUntil: 1,
+        expiresAt: 2
+    )
+
     static let schedules: [(name: String, event: any EventKind)] = [
         ("scheduleSaved", ScheduleSaved(schedule)), ("scheduleSaved-empty", ScheduleSaved(.blank)),
         ("scheduleAdvanced", ScheduleAdvanced(key: key, progress: progress)), ("scheduleRemoved", ScheduleRemoved(key)),
         ("runSaved", RunSaved(run)), ("runSaved-empty", RunSaved(.blank)), ("runRemoved", RunRemoved(key)),
         ("calendarSaved", CalendarSaved(calendar)), ("calendarFollowed", CalendarFollowed(key: key, through: other)),
         ("calendarRemoved", CalendarRemoved(key)),
+        ("deliverySaved", DeliverySaved(delivery)), ("deliveryRemoved", DeliveryRemoved(key)),
     ]
 }

@@ -211,7 +211,8 @@ import Testing
 
     // MARK: Bad days
 
-    @Test func `a schedule whose zone is gone says so, and catches up once it is back`() throws {
+    @Test(arguments: ["Europe/Berlin", "Australia/Lord_Howe"])
+    func `a schedule whose zone is gone says so, and catches up once it has one again`(zone: String) throws {
         try world.save(#""every":"PT10M","timeZone":"Europe/Berlin""#)
         world.zones.areGone.withLock { $0 = true }
 
@@ -219,6 +220,7 @@ import Testing
         let progress = try world.schedule.progress
         #expect(progress.state == .broken && progress.reason?.contains("'Europe/Berlin'") == true)
         world.zones.areGone.withLock { $0 = false }
+        try world.save(#""every":"PT10M","timeZone":"\#(zone)""#)
         try world.pass(seconds: 60)
 
         #expect(try world.story == ["12:10 missed", "12:20 running"] && world.schedule.progress.state == .active)

@@ -139,6 +139,11 @@ enum Project {
         ),
         // Files for browsers, which the binary brings.
         "Console": Rule(ours: ["CConsoleSite", "Checksum", "Compression"]),
+        // Files that are dropped for schedules.
+        "DropFolders": Rule(
+            ours: ["Gateway", "Hashing", "Outcomes", "Schedules", "StateMachine"],
+            others: ["Logging"]
+        ),
         // Other clusters, which a node reaches for its administrators.
         "Fleet": Rule(ours: ["JSON"], others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "HTTPAPI": Rule(
@@ -178,7 +183,7 @@ enum Project {
         "thalweg": Rule(
             ours: [
                 "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Fleet", "Gateway", "HTTPAPI",
-                "Node",
+                "Node", "DropFolders",
             ],
             others: [
                 "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "ServiceLifecycle", "UnixSignals",

@@ -12,6 +12,7 @@ import Testing
         "GET /thalweg/v1/live", "GET /thalweg/v1/ready", "GET /v2/status", "POST /v2/setup/user",
         "POST /thalweg/v1/session", "GET /", "HEAD /", "GET /assets/{version}/{file}", "HEAD /assets/{version}/{file}",
         "GET /assets/{version}/{folder}/{file}", "HEAD /assets/{version}/{folder}/{file}",
+        "POST /thalweg/v1/webhooks/{name}",
     ]
     /// What everybody who has logged in is told: about the server, and about themselves. The event stream has no end;
     /// `api_tests.py` sees that it keeps to rights and tenants.

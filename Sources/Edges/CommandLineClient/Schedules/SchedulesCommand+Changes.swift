@@ -120,6 +120,48 @@ extension SchedulesCommand {
         }
     }
 
+    struct Secret: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Give a webhook a new secret, and print it. The old one stops working.",
+            discussion: """
+                The server never shows it again.
+
+                Examples:
+                  thalweg schedules secret orders > orders.secret
+                  thalweg schedules secret orders --file from-the-sender.secret
+                """
+        )
+
+        @Argument(help: "The schedule's name.")
+        var name: String
+
+        @Option(help: "Take the secret (whsec_…) from this file, and do not print it.", completion: .file())
+        var file: String?
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let given = try self.file.map {
+                    String(decoding: try FileContents.read($0, limit: 1_024), as: UTF8.self)
+                }
+                let secret =
+                    given?.filter { !$0.isWhitespace } ?? "whsec_"
+                    + Base64.encoded((0..<32).map { _ in .random(in: 0...255) })
+                let item = try await session.connection.send(session.request(.get, .schedule, self.name))
+                guard var definition = item.member("definition")?.objectValue, definition["webhook"] != nil else {
+                    throw ClientFailure.refused("Expected a schedule with a webhook, but \(self.name) has none")
+                }
+                definition.set("webhook", JSONValue(members: ["secret": .string(secret)]))
+                guard given == nil else { return try await session.save(.schedule, self.name, .object(definition)) }
+                try await session.connection.send(
+                    session.request(.put, .schedule, self.name, body: .object(definition))
+                )
+                try session.show(JSONValue(members: ["secret": .string(secret)])) { [secret] }
+            }
+        }
+    }
+
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Delete a schedule and its list of runs. Instances that it has started go on.",

@@ -5,10 +5,10 @@ import JSON
 struct SchedulesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schedules",
-        abstract: "Start processes at set times: apply, preview, pause and back-fill schedules, and see their runs.",
+        abstract: "Start processes at set times or by events: apply, preview and pause schedules, see their runs.",
         subcommands: [
             List.self, Apply.self, Show.self, Preview.self, Runs.self, Run.self, Backfill.self, Pause.self, Resume.self,
-            Delete.self,
+            Secret.self, Delete.self,
         ],
         defaultSubcommand: List.self
     )

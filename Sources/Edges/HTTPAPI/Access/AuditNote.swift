@@ -24,6 +24,7 @@ struct AuditedRoute: Sendable {
         "conditionals": "PROCESS_INSTANCE", "jobs": "JOB", "incidents": "INCIDENT", "variables": "VARIABLE",
         "user-tasks": "USER_TASK", "batch-operations": "BATCH", "deployments": "RESOURCE", "resources": "RESOURCE",
         "process-definitions": "RESOURCE", "schedules": "RESOURCE", "calendars": "RESOURCE",
+        "webhooks": "PROCESS_INSTANCE",
     ]
     private static let identityTypes = EntityKind.allCases.map(\.word) + ["AUTHORIZATION"]
     private static let operationTypes = [
@@ -40,7 +41,7 @@ struct AuditedRoute: Sendable {
         self.parameters = segments.indices.filter { segments[$0].first == "{" }
         let isRead = [.GET, .HEAD].contains(route.method) || last == "search" || path.contains("statistics")
         self.isChange = !isRead && !["echo", "expression", "schedule-preview"].contains(first)
-        self.isFolded = first == "jobs"
+        self.isFolded = first == "jobs" || first == "webhooks"
         self.hasDryRun = route.queryParameters?.contains("dryRun") ?? false
         let entityType = Self.entityTypes[first]
         let isAdministration = entityType.map(Self.identityTypes.contains) ?? true

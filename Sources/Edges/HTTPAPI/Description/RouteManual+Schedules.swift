@@ -15,6 +15,8 @@ extension RouteManual {
         "catchUpLimit?": .integer(in: 1...600),
         "overlap?": .words(["skip", "queue-one", "queue-all", "cancel-other", "allow"]),
         "maxRunning? keepRuns?": .integer(in: 1...1_000), "maxQueued?": .integer(in: 0...1_000),
+        "webhook?": ["secret?": .name], "message?": ["name": .name], "file?": ["pattern? stableFor?": .name],
+        "after?": ["schedule": .name, "on?": [.words(["completed", "canceled", "failed"])]], "rememberFor?": .name,
     ]
 
     private static let holiday: Shape = [
@@ -60,6 +62,12 @@ extension RouteManual {
             ],
             query: inTenant,
             gives: ["items": [["scheduledDate localDate": .date, "startDate": .date.orNull, "reason": .text.orNull]]]
+        ),
+        "POST ~/webhooks/{name}": .init(
+            "Trigger a schedule, with the header fields webhook-id, webhook-timestamp and webhook-signature",
+            takes: .anything,
+            query: inTenant,
+            gives: ["result": .words(["CREATED", "DUPLICATE", "SKIPPED"])]
         ),
         "PUT ~/calendars/{name}": .init(
             "Create a calendar, or give it another definition",

@@ -10,7 +10,7 @@ enum ScheduleRoutes {
     private static let one = "\(root)/schedules/{name}"
     private static let calendar = "\(root)/calendars/{name}"
 
-    static let routes = reads + changes.map { $0.needing(.oneOf([.createInstance])) }
+    static let routes = reads + changes.map { $0.needing(.oneOf([.createInstance])) } + WebhookRoutes.routes
 
     private static let reads: [Route] = [
         Route.search("\(root)/schedules/search", .schedule).needing(.login),
@@ -23,7 +23,12 @@ enum ScheduleRoutes {
 
     private static let changes: [Route] = [
         Route(.PUT, one) { call in
-            try await save(SaveSchedule(try address(call), definition: try call.jsonBody()), "scheduleKey", call)
+            let (definition, secret) = try WebhookRoutes.separatingSecret(from: call.jsonBody())
+            return try await save(
+                SaveSchedule(try address(call), definition: definition, secret: secret),
+                "scheduleKey",
+                call
+            )
         },
         Route(.DELETE, one) { try await $0.perform(Command(DeleteSchedule(try address($0)))) },
         Route(.PUT, calendar) { call in

@@ -38,6 +38,7 @@ struct APIResponder: Sendable {
         var limits = self.backend.configuration.limits
         if case .found(let route, _) = match {
             use = self.table.routes[route].body
+            if use == .event { limits.jsonBodyBytes = WebhookRoutes.bodyBytes }
             if use == .json, case .open? = self.table.routes[route].need { limits.jsonBodyBytes = Self.openBodyBytes }
         }
         return Target(

@@ -4,6 +4,8 @@ import NIOHTTP1
 enum BodyUse: Sendable {
     case json
     case multipart
+    /// What a webhook brings: of any type, and from strangers.
+    case event
     /// It is dropped.
     case ignored
 }

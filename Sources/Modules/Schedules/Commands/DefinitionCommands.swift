@@ -11,9 +11,13 @@ package struct SaveSchedule: ScheduleCommand {
 
     package var target: ScheduleAddress
     private var definition: [UInt8]
+    private var secret: [UInt8]
 
-    /// - Parameter definition: a JSON object, as docs/schedules.md describes it.
-    package init(_ target: ScheduleAddress, definition: [UInt8]) {
+    /// - Parameters:
+    ///   - definition: a JSON object, as docs/schedules.md describes it.
+    ///   - secret: the key of a webhook; empty keeps the one that it has.
+    package init(_ target: ScheduleAddress, definition: [UInt8], secret: [UInt8] = []) {
+        self.secret = secret
         self.target = target
         self.definition = definition
     }
@@ -21,6 +25,7 @@ package struct SaveSchedule: ScheduleCommand {
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try target.fields(&visitor)
         try visitor.text("definition", &definition)
+        try visitor.blob("secret", &secret)
     }
 
     package var byteCount: Int { definition.count }
@@ -35,6 +40,14 @@ package struct SaveSchedule: ScheduleCommand {
             try access.require(.updateInstance, on: processID)
             if wanted.limits.cancelsOthers { try access.require(.cancelInstance, on: processID) }
         }
+        switch wanted.trigger {
+        case .after(let name, _):
+            try access.require(.readInstance, on: state.existingSchedule(name, tenantID: tenantID).processID)
+        // Whoever may deploy can have a message start a process anyway, and so read it.
+        case .message(let name) where !access.allows(.deploy):
+            try access.require(Permission("MESSAGE", "READ"), on: name)
+        default: break
+        }
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
@@ -42,7 +55,7 @@ package struct SaveSchedule: ScheduleCommand {
         let wanted = try ScheduleDefinition(definition)
         let text = JSONScanner.compacted(definition)
         let earlier = try transaction.state.schedule(target.name, tenantID: tenantID)
-        if let earlier, earlier.definition == text {
+        if let earlier, earlier.definition == text, secret.isEmpty || secret == earlier.secret {
             return .content(ScheduleAnswer(key: earlier.key, outcome: .unchanged))
         }
         let hasOtherTimes = earlier.flatMap { try? ScheduleDefinition($0.definition) }?.timing != wanted.timing
@@ -51,15 +64,43 @@ package struct SaveSchedule: ScheduleCommand {
         row.processID = try checkedProcess(wanted, isNewTime: hasOtherTimes, in: transaction)
         (row.definition, row.summary, row.limits) = (text, wanted.summary, wanted.limits)
         (row.calendar, row.changedAt) = (wanted.timing?.calendar, transaction.now)
+        if let trigger = wanted.trigger { try check(trigger, in: transaction.state) }
+        row.source = wanted.trigger?.source
+        row.secret = wanted.trigger != .webhook ? [] : secret.isEmpty ? row.secret : secret
         if hasOtherTimes {
-            // What was due by the old times is not lost, and the new ones begin now.
+            // What was due by the old times is not lost, and the new ones begin now: or, where they mend a broken
+            // schedule, when it broke.
             try schedule.fire()
-            schedule.progress.settled = transaction.now.seconds
+            if schedule.progress.state != .broken { schedule.progress.settled = transaction.now.seconds }
         }
         try schedule.replace(by: row)
         try schedule.replan()
         try schedule.save()
         return .content(ScheduleAnswer(key: row.key, outcome: earlier == nil ? .created : .changed))
+    }
+
+    private func check(_ trigger: Trigger, in state: any GroupState) throws {
+        switch trigger {
+        case .webhook, .file: return
+        case .message: break
+        case .after(let first, _):
+            // Each schedule follows one other at most, so a circle is found by going back.
+            var (name, steps) = (first, 0)
+            while name != target.name, steps < 100 {
+                let earlier = try ScheduleDefinition(state.existingSchedule(name, tenantID: tenantID).definition)
+                guard case .after(let next, _)? = earlier.trigger else { break }
+                (name, steps) = (next, steps + 1)
+            }
+            guard name != target.name, steps < 100 else {
+                throw Rejection.invalid("Expected a chain of at most 100 schedules that does not come back to this one")
+            }
+        }
+        let others = try state.schedules(waitingFor: trigger, tenantID: tenantID).filter { $0.name != target.name }
+        guard others.count < Trigger.fanOut else {
+            throw Rejection.invalid(
+                "Expected at most \(Trigger.fanOut) schedules with '\(trigger.source)', but got more"
+            )
+        }
     }
 
     /// Refuses now what would otherwise be found out at night.
@@ -108,6 +149,13 @@ package struct DeleteSchedule: ScheduleCommand {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let key = try schedule(in: transaction).row.key
+        let following = Trigger.after(schedule: target.name, outcomes: [])
+        if let next = try transaction.state.schedules(waitingFor: following, tenantID: tenantID).first {
+            throw Rejection(
+                .invalidState,
+                "Expected a schedule that none runs after, but '\(next.name)' does; change or delete that first"
+            )
+        }
         for run in try transaction.state.runs(RunRecord.identified, of: key) {
             try transaction.emit(RunRemoved(run.key))
         }

@@ -123,3 +123,30 @@ struct HaltSchedule: InternalCommandKind, FieldCoded {
         try transaction.emit(Quarantined(record))
     }
 }
+
+/// Forgets events whose time is over.
+struct ForgetDeliveries: InternalCommandKind, FieldCoded {
+    static let number: UInt8 = 183
+    static let source = InternalCommandSource.state
+    static let blank = Self()
+
+    func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {}
+
+    var mark: ExecutionMark { ExecutionMark(kind: .upkeep, id: 0, name: "forgetting what has triggered schedules") }
+
+    func execute(in transaction: Transaction) throws {
+        let (state, now) = (transaction.state, transaction.now)
+        for var row in try state.scan(
+            Scan<DeliveryRecord>(index: DeliveryRecord.expiry, through: now.rawValue, limit: 500)
+        ) {
+            // Without its claim, a file whose run goes on would get another.
+            if row.claim != nil, try state.rows(RunRecord.self).get(row.key)?.state.isOver == false {
+                row.expiresAt = now + DeliveryRecord.longestMemory * 1_000
+                try transaction.emit(DeliverySaved(row))
+            } else {
+                try transaction.emit(DeliveryRemoved(row.key))
+            }
+        }
+        transaction.work += transaction.events.count / 4
+    }
+}

@@ -55,6 +55,10 @@ package struct ScheduleAnswer: AnswerKind, FieldCoded {
         case created = 0
         case changed = 1
         case unchanged = 2
+        /// Of an event: it has come before.
+        case duplicate = 3
+        /// Of an event: the overlap policy leaves it out.
+        case skipped = 4
 
         /// As the API says it.
         package var word: String { "\(self)".uppercased() }

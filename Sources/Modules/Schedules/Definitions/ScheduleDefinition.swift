@@ -9,16 +9,19 @@ struct ScheduleDefinition {
     static let runVariable = "schedule"
 
     private static let timeOptions = Timing.options + Misfire.options + ["jitter"]
-    private static let causes = Timing.rules
+    private static let causes = Timing.rules + Trigger.kinds
     private static let properties =
         ["description", "processDefinitionId", "processDefinitionVersion", "variables"] + causes + timeOptions
-        + RunLimits.options
+        + RunLimits.options + ["rememberFor"]
 
     /// Nil will do for a preview.
     let processID: String?
     let version: Int32?
     let variables: JSONObject
     let timing: Timing?
+    let trigger: Trigger?
+    /// For how many seconds an event that comes again is known as the same.
+    let memory: Int64
     let misfire: Misfire
     let limits: RunLimits
     /// The rule in a few words, for lists.
@@ -37,10 +40,15 @@ struct ScheduleDefinition {
         try Self.check(variables)
         self.variables = variables
         timing = try Timing(given)
+        trigger = try Trigger(cause, given)
+        try given.refuse(Self.timeOptions, unless: timing != nil, needing: "'cron', 'every' or 'at'")
+        let mayRepeat = trigger != nil && cause != "after"
+        try given.refuse(["rememberFor"], unless: mayRepeat, needing: "'webhook', 'message' or 'file'")
+        memory = try given.seconds("rememberFor", atMost: DeliveryRecord.longestMemory) ?? 7 * Zone.day
         misfire = try Misfire(given)
         jitter = try given.seconds("jitter", atMost: Zone.day) ?? 0
-        limits = try RunLimits(given)
-        summary = "\(cause) \(given[cause]?.stringValue ?? "") \(timing?.zone ?? "")"
+        limits = try RunLimits(given, losesNone: trigger != nil)
+        summary = trigger?.source ?? "\(cause) \(given[cause]?.stringValue ?? "") \(timing?.zone ?? "")"
     }
 
     static func check(_ variables: JSONObject) throws(Rejection) {
@@ -78,13 +86,15 @@ struct RunLimits: Hashable {
 
     init() {}
 
-    init(_ given: Properties) throws(Rejection) {
-        let overlap = try given.word("overlap") ?? Overlap.skip
+    /// - Parameter losesNone: whether runs wait rather than be skipped, unless the definition says otherwise. Another
+    ///   instant comes by itself; an event does not.
+    init(_ given: Properties, losesNone: Bool) throws(Rejection) {
+        let overlap = try given.word("overlap") ?? (losesNone ? Overlap.allow : .skip)
         try given.refuse(["maxRunning"], unless: overlap == .allow, needing: "the overlap policy 'allow'")
         let mayQueue = overlap == .allow || overlap == .queueAll
         try given.refuse(["maxQueued"], unless: mayQueue, needing: "the overlap policy 'queue-all' or 'allow'")
         running = try given.integer("maxRunning", in: 1...Self.most) ?? (overlap == .allow ? 100 : 1)
-        let usual = overlap == .queueOne ? 1 : overlap == .queueAll ? Self.most : 0
+        let usual = overlap == .queueOne ? 1 : overlap == .queueAll || mayQueue && losesNone ? Self.most : 0
         queued = try given.integer("maxQueued", in: 0...Self.most) ?? usual
         kept = try given.integer("keepRuns", in: 1...Self.most) ?? kept
         cancelsOthers = overlap == .cancelOther

@@ -15,6 +15,8 @@ package enum RunState: UInt8, NumberedWord, CaseIterable {
     /// Not fired in time.
     case missed = 6
 
+    var isOver: Bool { self != .queued && self != .running }
+
     /// As the API says it.
     package var word: String { "\(self)".uppercased() }
 }
@@ -25,6 +27,10 @@ package enum RunCause: UInt8, NumberedWord, CaseIterable {
     case catchUp = 1
     case backfill = 2
     case manual = 3
+    case webhook = 4
+    case after = 5
+    case message = 6
+    case file = 7
 
     var word: String { self == .catchUp ? "CATCH_UP" : "\(self)".uppercased() }
 }

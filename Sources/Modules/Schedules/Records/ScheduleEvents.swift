@@ -52,7 +52,7 @@ package struct RunSaved: ReplacesRow {
 
     package var counter: EventCounter? {
         switch row.state {
-        case .running: .runsStarted
+        case .running: row.instanceKey == nil ? nil : .runsStarted
         case .failed: .runsFailed
         case .skipped: .runsSkipped
         case .queued, .completed, .canceled, .missed: nil

@@ -61,19 +61,24 @@ package struct ScheduleRecord: Hashable, Sendable {
     var limits = RunLimits()
     var changedAt: GroupTime = 0
     var progress = ScheduleProgress()
+    /// What it waits for (`Trigger.source`); nil if it goes by time.
+    var source: String?
+    /// The key with which its webhook is signed; empty while it has none.
+    var secret: [UInt8] = []
 }
 
 extension ScheduleRecord: Record {
     static let named = Index("schedule_name", ["name", "tenantId"])
     static let due = Index("schedule_due", ["dueAt"], where: .isPresent("dueAt"))
     static let ofCalendar = Index("schedule_calendar_name", ["calendar", "tenantId"], where: .isPresent("calendar"))
+    static let ofSource = Index("schedule_source", ["source", "tenantId"], where: .isPresent("source"))
     static let broken = Index("schedule_broken", ["state"], where: .equals("state", 3))
 
     package static let table = Table(
         number: 150,
         name: "schedule",
         key: ["scheduleKey"],
-        indexes: [named, due, ofCalendar, broken]
+        indexes: [named, due, ofCalendar, ofSource, broken]
     )
     package static let blank = ScheduleRecord()
     package var id: Key { key }
@@ -89,6 +94,8 @@ extension ScheduleRecord: Record {
         try limits.fields(&visitor)
         try visitor.field("changeDate", &changedAt)
         try progress.fields(&visitor)
+        try visitor.field("source", &source)
+        try visitor.blob("secret", &secret)
     }
 }
 
@@ -104,6 +111,7 @@ extension View {
             ViewField("tenantId", .string),
             ViewField("processDefinitionId", .string),
             ViewField("summary", .string),
+            ViewField("source", .string, isNullable: true),
             ViewField("calendar", .string, isNullable: true),
             ViewField(
                 "state",
@@ -132,6 +140,11 @@ extension RecordStore {
             .notFound,
             "Expected a schedule '\(name.prefix(80))' in tenant '\(tenantID)', but there is none"
         )
+    }
+
+    func schedules(waitingFor trigger: Trigger, tenantID: String) throws -> [ScheduleRecord] {
+        let values: [IndexValue] = [.text(trigger.source), .text(tenantID)]
+        return try rows(ScheduleRecord.self).scan(ScheduleRecord.ofSource, values, limit: Trigger.fanOut)
     }
 
     func schedules(following calendar: CalendarRecord, after key: Key?, limit: Int) throws -> [ScheduleRecord] {

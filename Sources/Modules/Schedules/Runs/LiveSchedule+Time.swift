@@ -41,7 +41,12 @@ extension LiveSchedule {
             (progress.state, progress.reason, progress.wakesAt) = (.broken, rejection.reason, now + Self.retryDelay)
             return
         }
-        guard let plan = found else { return }
+        guard let plan = found else {
+            if row.source == Trigger.webhook.source, row.secret.isEmpty {
+                progress.reason = "it takes nothing until it has a secret: run 'thalweg schedules secret \(row.name)'"
+            }
+            return
+        }
         try body(plan)
         var next = plan.timetable.next(after: progress.settled)
         progress.wakesAt = next.map { GroupTime(seconds: $0.time + plan.delay) }

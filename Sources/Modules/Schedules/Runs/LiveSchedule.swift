@@ -69,16 +69,22 @@ final class LiveSchedule {
     }
 
     /// Has a run wait for its turn, or skips it, as the overlap policy says.
-    func admit(_ run: RunRecord) throws {
+    ///
+    /// - Returns: the key of its row, if it waits.
+    @discardableResult
+    func admit(_ run: RunRecord) throws -> Key? {
         guard hasRoom else {
-            let reason = row.limits.queued > 0 ? "the queue is full" : "an earlier run has not ended"
-            return try leaveOut(run, as: .skipped, reason: reason)
+            // An event for which a queue has no room is lost against its owner's wish: that is worth an alarm.
+            let hasQueue = row.limits.queued > 0
+            let reason = hasQueue ? "the queue is full" : "an earlier run has not ended"
+            try leaveOut(run, as: hasQueue && row.source != nil ? .missed : .skipped, reason: reason)
+            return nil
         }
         if row.limits.cancelsOthers {
             try dropQueued(reason: "a later run took its place")
             progress.mustCancel = progress.running > 0
         }
-        try enqueue(run)
+        return try enqueue(run).key
     }
 
     @discardableResult
@@ -135,20 +141,24 @@ final class LiveSchedule {
                 try withEngine { try $0.cancel(instance, in: transaction) }
             }
         }
-        if canGoOn { try start(run) }
+        // The engine may have changed the queue.
+        guard canGoOn, let next = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
+        try start(next)
     }
 
     /// - Returns: the instance.
     @discardableResult
     func start(_ run: RunRecord) throws -> Key {
         let order = try order(for: run)
-        let (instance, outcome) = try withEngine { try $0.start(order, in: transaction) }
         var run = run
-        (run.state, run.instanceKey, run.startedAt) = (.running, instance, now)
-        (run.processID, run.variables) = (row.processID, [])
-        try transaction.emit(RunSaved(run))
+        (run.state, run.startedAt, run.processID, run.variables) = (.running, now, row.processID, [])
         progress.queued -= 1
         progress.running += 1
+        // What the instance does at once may trigger this schedule again, and must not find the run still waiting.
+        if row.source != nil { try transaction.emit(RunSaved(run)) }
+        let (instance, outcome) = try withEngine { try $0.start(order, in: transaction) }
+        run.instanceKey = instance
+        try transaction.emit(RunSaved(run))
         if outcome != .running { try end(run, as: outcome) }
         return instance
     }
@@ -160,6 +170,7 @@ final class LiveSchedule {
         var run = run
         (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason ?? run.reason, now, [])
         try transaction.emit(RunSaved(run))
+        try announceEnd(of: run)
     }
 
     /// The engine may end other runs of this schedule meanwhile, which changes its row.
@@ -176,7 +187,8 @@ final class LiveSchedule {
     private func order(for run: RunRecord) throws -> StartOrder {
         let definition = try ScheduleDefinition(row.definition)
         var variables = definition.variables
-        for member in (try? JSONParser.parse(run.variables))?.objectValue?.members ?? [] {
+        let own = try? JSONParser.parse(run.variables, limits: JSONLimits(depth: JSONLimits.deepest))
+        for member in own?.objectValue?.members ?? [] {
             variables.set(member.key, member.value)
         }
         let about = JSONValue(members: [

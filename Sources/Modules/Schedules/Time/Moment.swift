@@ -31,7 +31,8 @@ struct Zone {
     private let rules: any TimeZoneRules
 
     init(_ name: String, rules: any TimeZoneRules) throws(Rejection) {
-        guard rules.offsetSeconds(zone: name, utcEpochSeconds: 0) != nil else {
+        // That file is the zone of whichever machine leads.
+        guard name != "localtime", rules.offsetSeconds(zone: name, utcEpochSeconds: 0) != nil else {
             throw .invalid(
                 "Expected a time zone like 'Europe/Berlin' or 'UTC', but the leader does not know '\(name)'; check "
                     + "the spelling, and that every node has the package tzdata"

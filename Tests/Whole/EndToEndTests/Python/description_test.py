@@ -181,6 +181,8 @@ def walk():
     step("POST /v2/resources/{resourceKey}/deletion", resourceKey=spare)
     # A server that is alone compares nothing, and this one has its administrator.
     excused = {"GET /thalweg/v1/cluster/comparison", "POST /thalweg/v1/cluster/comparison", "POST /v2/setup/user"}
+    # It needs a signature; TriggerTests has those.
+    excused.add("POST /thalweg/v1/webhooks/{name}")
     for name, operation in OPERATIONS.items():
         responses = operation.definition.raw["responses"]
         is_json = "204" not in responses and any("application/json" in r.get("content", {}) for r in responses.values())

@@ -1,0 +1,155 @@
+import Foundation
+import Glibc
+import Hashing
+import Schedules
+
+/// Why a folder cannot be used now.
+struct FolderFailure: Error, CustomStringConvertible {
+    let description: String
+
+    /// With the reason that the system has just given.
+    init(_ action: String) { description = "cannot \(action): \(String(cString: strerror(errno)))" }
+}
+
+/// The folder of one schedule, open for one look. Everything here blocks.
+///
+/// Those who drop files may write here, so no link inside is followed, and all goes by descriptors: a link in the place
+/// of `.done` must not move files into somebody else's folder.
+final class DropFolder: Sendable {
+    /// A file in `.work`, which is called `CLAIM-NAME` there.
+    struct Claim: Hashable, Sendable {
+        /// A time of 16 characters, a dot and 16 hexadecimal digits.
+        fileprivate static let length = 33
+
+        let entry: String
+
+        var id: String { String(entry.prefix(Self.length)) }
+        var fileName: String { String(entry.unicodeScalars.dropFirst(Self.length + 1)) }
+    }
+
+    /// Files that one look considers; others get their turn as these go.
+    private static let listLimit = 10_000
+    /// A name has 255 bytes, with the claim before it and `.error` behind it.
+    private static let nameLimit = 255 - Claim.length - 7
+
+    private let path: String
+    private let inbox: Int32
+    private let work: Int32
+
+    /// Makes the folder if it is not there.
+    init(_ path: String) throws {
+        try? FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        let inbox = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard inbox >= 0 else { throw FolderFailure("open it") }
+        do {
+            work = try Self.subfolder(".work", of: inbox)
+        } catch {
+            close(inbox)
+            throw error
+        }
+        (self.path, self.inbox) = (path, inbox)
+    }
+
+    deinit {
+        close(work)
+        close(inbox)
+    }
+
+    private static func subfolder(_ name: String, of parent: Int32) throws -> Int32 {
+        mkdirat(parent, name, 0o777)
+        let folder = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        guard folder >= 0 else { throw FolderFailure("use '\(name)' as a folder") }
+        return folder
+    }
+
+    /// The ordinary files of a folder whose names are wanted.
+    private static func files(in folder: Int32, where isWanted: (String) -> Bool) throws -> [String: FileSettling.Stamp]
+    {
+        let own = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard own >= 0, let listing = fdopendir(own) else { throw FolderFailure("list it") }
+        defer { closedir(listing) }
+        var found: [String: FileSettling.Stamp] = [:]
+        while found.count < listLimit, let entry = readdir(listing) {
+            // An entry is only as long as its name.
+            let start = UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
+            var status = stat()
+            guard let name = String(validatingCString: start.assumingMemoryBound(to: CChar.self)), isWanted(name),
+                fstatat(folder, name, &status, AT_SYMLINK_NOFOLLOW) == 0, status.st_mode & S_IFMT == S_IFREG
+            else { continue }
+            let times = [status.st_mtim, status.st_ctim].flatMap { [Int64($0.tv_sec), Int64($0.tv_nsec)] }
+            found[name] = [Int64(truncatingIfNeeded: status.st_ino), Int64(status.st_size)] + times
+        }
+        return found
+    }
+
+    func waiting(matching pattern: String) throws -> [String: FileSettling.Stamp] {
+        try Self.files(in: inbox) {
+            $0.utf8.count <= Self.nameLimit && FileSettling.isCandidate($0) && fnmatch(pattern, $0, 0) == 0
+        }
+    }
+
+    /// The oldest first.
+    func claims() throws -> [Claim] {
+        try Self.files(in: work) {
+            $0.prefixMatch(of: #/[0-9]{8}T[0-9]{6}Z\.[0-9a-f]{16}-./#.matchingSemantics(.unicodeScalar)) != nil
+        }
+        .keys.sorted().map { Claim(entry: $0) }
+    }
+
+    /// Takes a file by one rename: of several nodes that share the folder, one gets it.
+    func claim(_ name: String) throws {
+        var now = timespec()
+        clock_gettime(CLOCK_REALTIME, &now)
+        let time = Date(timeIntervalSince1970: Double(now.tv_sec)).formatted(.iso8601)
+            .filter { !"-:".contains($0) }
+        // The microseconds come first, so that claims are in their order within a second, too.
+        let unique = String(UInt64(now.tv_nsec / 1_000) << 44 | .random(in: 0..<1 << 44), radix: 16)
+        let entry = "\(time).\(String(repeating: "0", count: 16 - unique.count))\(unique)-\(name)"
+        guard renameat(inbox, name, work, entry) == 0 || errno == ENOENT else { throw FolderFailure("move '\(name)'") }
+    }
+
+    /// What the group is told of a claim; nil if its file is gone.
+    func offer(of claim: Claim, to schedule: ScheduleAddress) throws -> OfferFile? {
+        let file = openat(work, claim.entry, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+        if file < 0, errno == ENOENT { return nil }
+        guard file >= 0 else { throw FolderFailure("read '\(claim.entry)'") }
+        defer { close(file) }
+        var status = stat()
+        guard fstat(file, &status) == 0 else { throw FolderFailure("read '\(claim.entry)'") }
+        // No further than its size now: somebody may still hold it open and write for ever.
+        var left = Int(status.st_size)
+        let hash = try Digest.ofPieces { buffer in
+            let count = read(file, &buffer, min(left, buffer.count))
+            guard count >= 0 else { throw FolderFailure("read '\(claim.entry)'") }
+            left -= count
+            return count
+        }
+        // A power cut must not take back the claim of a file that has a run. Some network file systems cannot do this.
+        _ = fsync(work)
+        return OfferFile(
+            schedule,
+            claim: claim.id,
+            fileName: claim.fileName,
+            path: "\(path)/.work/\(claim.entry)",
+            size: Int64(status.st_size),
+            sha256: Digest.hexadecimal(hash)
+        )
+    }
+
+    /// Moves a file to `.done`, or with a reason to `.failed`. Another node may have been quicker.
+    func settle(_ claim: Claim, failure reason: String?) throws {
+        let target = try Self.subfolder(reason == nil ? ".done" : ".failed", of: inbox)
+        defer { close(target) }
+        if let reason {
+            // First, so that no failed file is without its reason after a crash. A full disk does not hold the file up.
+            let note = openat(target, claim.entry + ".error", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o666)
+            if note >= 0 {
+                _ = write(note, reason + "\n", reason.utf8.count + 1)
+                close(note)
+            }
+        }
+        guard renameat(work, claim.entry, target, claim.entry) == 0 || errno == ENOENT else {
+            throw FolderFailure("move '\(claim.entry)'")
+        }
+    }
+}

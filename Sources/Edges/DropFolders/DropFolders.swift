@@ -1,0 +1,51 @@
+package import Gateway
+package import Logging
+import Schedules
+import StateMachine
+
+/// The folders of all schedules that take files, below one root on this node.
+package struct DropFolders: Sendable {
+    private static let scheduleLimit = 1_000
+
+    private let root: String
+    private let commands: any CommandGateway
+    private let queries: any QueryGateway
+    private let logger: Logger
+
+    /// - Parameter root: an absolute path: instances are told where their files are.
+    package init(root: String, commands: any CommandGateway, queries: any QueryGateway, logger: Logger) {
+        (self.root, self.commands, self.queries, self.logger) = (root, commands, queries, logger)
+    }
+
+    /// Keeps a watch for each of them, until its task is cancelled. Nobody waits for a watch to end: a network folder
+    /// can hang for ever, and whatever a watch leaves half done is taken up again.
+    package func run() async {
+        var watches: [FolderWatch.Subject: Task<Void, Never>] = [:]
+        repeat {
+            guard let wanted = await subjects() else { continue }
+            for subject in Set(watches.keys).subtracting(wanted) { watches.removeValue(forKey: subject)?.cancel() }
+            for subject in wanted where watches[subject] == nil {
+                watches[subject] = Task {
+                    var watch = FolderWatch(subject, root: root, commands: commands, logger: logger)
+                    await watch.run()
+                }
+            }
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        for watch in watches.values { watch.cancel() }
+    }
+
+    /// As the state was last saved: asking the leader would have it save every second. Nil if it cannot be read now.
+    private func subjects() async -> [FolderWatch.Subject]? {
+        let view = View.schedule
+        let filter = SearchFilter.compare(field: view.position("source"), .equal, values: [.text(FileTrigger.source)])
+        let request = SearchRequest(view: view, filter: filter, limit: Self.scheduleLimit)
+        return try? await queries.search(request, consistency: .stale).rows.compactMap { row in
+            func text(_ name: String) -> String {
+                if case .text(let text) = row.values[view.position(name)] { text } else { "" }
+            }
+            let schedule = ScheduleAddress(text("name"), tenantID: text("tenantId"))
+            return FileTrigger(definition: Array(text("definition").utf8))
+                .map { FolderWatch.Subject(schedule: schedule, trigger: $0, isPaused: text("state") == "PAUSED") }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import Dispatch
+import Gateway
+import Logging
+import Outcomes
+import Schedules
+import StateMachine
+
+/// Looks at the folder of one schedule, once a second: network folders announce no changes. `.work` is its only
+/// memory, so after a crash it goes on with what is there (decision 143).
+struct FolderWatch {
+    /// A schedule that takes files.
+    struct Subject: Hashable, Sendable {
+        var schedule: ScheduleAddress
+        var trigger: FileTrigger
+        var isPaused: Bool
+    }
+
+    /// Files in `.work` at a time.
+    private static let claimLimit = 200
+
+    private let subject: Subject
+    private let path: String
+    private let commands: any CommandGateway
+    private let logger: Logger
+    /// Of its own, so that a share that hangs holds up no other.
+    private let queue = DispatchQueue(label: "drop-folder")
+    private let began = ContinuousClock.now
+    private var settling = FileSettling()
+    /// Each file is read once.
+    private var offers: [DropFolder.Claim: OfferFile] = [:]
+
+    init(_ subject: Subject, root: String, commands: any CommandGateway, logger: Logger) {
+        let schedule = subject.schedule
+        // No name begins with an at sign, so no tenant reaches another's folders.
+        path = "\(root)/\(schedule.tenantID == defaultTenantID ? "" : "@\(schedule.tenantID)/")\(schedule.name)"
+        (self.subject, self.commands, self.logger) = (subject, commands, logger)
+    }
+
+    /// Until its task is cancelled.
+    mutating func run() async {
+        var trouble: String?
+        repeat {
+            do {
+                try await look()
+                trouble = nil
+            } catch  where "\(error)" != trouble {
+                trouble = "\(error)"
+                logger.warning("a drop folder cannot be served", metadata: ["folder": "\(path)", "error": "\(error)"])
+            } catch {}
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    private func blocking<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+        try await withCheckedThrowingContinuation { continuation in
+            queue.async { continuation.resume(with: Result { try body() }) }
+        }
+    }
+
+    private mutating func look() async throws {
+        let (path, trigger) = (path, subject.trigger)
+        let folder = try await blocking { try DropFolder(path) }
+        // One file that cannot be moved or read must not hold up the others.
+        var failure: (any Error)?
+        if !subject.isPaused {
+            let (waiting, claimed) = try await blocking {
+                (try folder.waiting(matching: trigger.pattern), try folder.claims())
+            }
+            let now = Int64((ContinuousClock.now - began) / .milliseconds(1))
+            for name in settling.settled(waiting, for: trigger, now: now).prefix(
+                max(0, Self.claimLimit - claimed.count)
+            ) {
+                do { try await blocking { try folder.claim(name) } } catch { failure = failure ?? error }
+            }
+        }
+        let claims = try await blocking { try folder.claims() }
+        offers = offers.filter { [known = Set(claims)] in known.contains($0.key) }
+        for claim in claims where !Task.isCancelled {
+            do {
+                guard try await follow(claim, in: folder) else { break }
+            } catch {
+                failure = failure ?? error
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    /// - Returns: false if the group does not answer; the next look asks again, in the same order.
+    private mutating func follow(_ claim: DropFolder.Claim, in folder: DropFolder) async throws -> Bool {
+        let schedule = subject.schedule
+        if offers[claim] == nil { offers[claim] = try await blocking { try folder.offer(of: claim, to: schedule) } }
+        guard let offer = offers[claim] else { return true }
+        guard case .answered(let answer) = await commands.submit(Command(offer), options: RequestOptions()) else {
+            return false
+        }
+        if let verdict = answer.as(FileVerdict.self), verdict.place != .wait {
+            try await blocking { try folder.settle(claim, failure: verdict.reason) }
+        }
+        return true
+    }
+}

@@ -1,0 +1,188 @@
+import Hashing
+import Identifiers
+import JSON
+package import Records
+package import StateMachine
+
+/// A request to a schedule's webhook, signed as Standard Webhooks are. It comes from a stranger: its signature is
+/// checked here, so that the secret never leaves the group.
+package struct DeliverWebhook: ScheduleCommand {
+    package static let number: UInt8 = 188
+    package static let name = "DELIVER_WEBHOOK"
+    package static let blank = Self(ScheduleAddress(), id: "", timestamp: 0, signatures: [], body: [])
+    /// Seconds by which a request may be early or late.
+    private static let tolerance: Int64 = 300
+
+    package var target: ScheduleAddress
+    private var id: String
+    private var timestamp: Int64
+    /// 32 bytes each, one after the other.
+    private var signatures: [UInt8]
+    private var body: [UInt8]
+
+    /// - Parameter timestamp: seconds since 1970.
+    package init(_ target: ScheduleAddress, id: String, timestamp: Int64, signatures: [[UInt8]], body: [UInt8]) {
+        (self.target, self.id, self.timestamp, self.body) = (target, id, timestamp, body)
+        self.signatures = signatures.filter { $0.count == 32 }.prefix(8).flatMap { $0 }
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+        try visitor.field("id", &id)
+        try visitor.field("timestamp", &timestamp)
+        try visitor.blob("signatures", &signatures)
+        try visitor.blob("body", &body)
+    }
+
+    package var byteCount: Int { body.count }
+    package var sizeRefusal: Rejection? {
+        refusal(of: body, over: LiveSchedule.payloadLimit, "a body") ?? refusal(of: Array(id.utf8), over: 256, "an id")
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        transaction.work += body.count / 4_096
+        // A stranger does not learn whether the schedule is there.
+        guard let row = try transaction.state.schedule(target.name, tenantID: tenantID), isSigned(with: row.secret)
+        else {
+            throw Rejection(.forbidden, "Expected a request that is signed with the secret of a webhook of this name")
+        }
+        let now = transaction.now.seconds
+        guard (now - Self.tolerance...now + Self.tolerance).contains(timestamp) else {
+            throw Rejection(.forbidden, "Expected a 'webhook-timestamp' within five minutes of \(now); sign it anew")
+        }
+        let schedule = LiveSchedule(row, in: transaction)
+        let details = JSONValue(members: ["id": .string(id), "body": try content()])
+        let run = schedule.run(for: id, cause: .webhook, details: details.serialized())
+        var answer = ScheduleAnswer(key: row.key, outcome: .duplicate)
+        if try schedule.isRepetition(run) {
+            try schedule.noteRepetition(run)
+        } else {
+            guard schedule.hasRoom || row.limits.queued == 0 else { throw schedule.queueIsFull }
+            // A request that somebody has recorded is known for as long as its timestamp would pass.
+            let memory = max(try ScheduleDefinition(row.definition).memory, 2 * Self.tolerance + 1)
+            answer.outcome = try schedule.deliver(run, remembering: memory) == nil ? .skipped : .created
+        }
+        try schedule.save()
+        return .content(answer)
+    }
+
+    private func isSigned(with secret: [UInt8]) -> Bool {
+        // With a dot in the id, the same signed text could be cut into another id, timestamp and body.
+        guard !secret.isEmpty, !id.isEmpty, !id.utf8.contains(UInt8(ascii: ".")) else { return false }
+        let expected = Digest.signature(of: Array("\(id).\(timestamp).".utf8) + body, key: secret)
+        return stride(from: 0, to: signatures.count, by: 32).contains {
+            Digest.areEqual(Array(signatures[$0...].prefix(32)), expected)
+        }
+    }
+
+    /// The body as JSON, or else as a text.
+    private func content() throws(Rejection) -> JSONValue {
+        if let value = try? JSONParser.parse(body, limits: JSONLimits(depth: 100)) { return value }
+        guard let text = String(validating: body, as: UTF8.self) else { throw .invalid("Expected a body in UTF-8") }
+        return .string(text)
+    }
+}
+
+/// A node has claimed a file for a schedule, and asks what is to become of it. It asks again until the run is over:
+/// the first time starts the run, whichever node asks.
+package struct OfferFile: ScheduleCommand {
+    package static let number: UInt8 = 189
+    package static let name = "OFFER_FILE"
+    package static let blank = Self(ScheduleAddress(), claim: "", fileName: "", path: "", size: 0, sha256: "")
+
+    package var target: ScheduleAddress
+    private var claim: String
+    private var fileName: String
+    private var path: String
+    private var size: Int64
+    private var sha256: String
+
+    /// - Parameters:
+    ///   - claim: drawn at random when the file was taken.
+    ///   - fileName: the one that it had before.
+    ///   - path: where it is now.
+    package init(_ target: ScheduleAddress, claim: String, fileName: String, path: String, size: Int64, sha256: String)
+    {
+        (self.target, self.claim, self.fileName) = (target, claim, fileName)
+        (self.path, self.size, self.sha256) = (path, size, sha256)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+        try visitor.field("claim", &claim)
+        try visitor.field("fileName", &fileName)
+        try visitor.field("path", &path)
+        try visitor.field("size", &size)
+        try visitor.field("sha256", &sha256)
+    }
+
+    /// It may be repeated, so it needs no receipt, and asking writes nothing to the log.
+    package var lane: RequestLane { .local }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let schedule = try schedule(in: transaction)
+        let deliveries = transaction.state.rows(DeliveryRecord.self)
+        if let known = try deliveries.scan(DeliveryRecord.claimed, [.text(claim)], limit: 1).first {
+            return .content(try verdict(on: known, in: transaction.state))
+        }
+        guard schedule.row.source == FileTrigger.source else {
+            throw Rejection(.invalidState, "Expected a schedule that takes files, but '\(target.name)' takes none")
+        }
+        let details = JSONValue(members: [
+            "name": .string(fileName), "path": .string(path), "size": .int(size), "sha256": .string(sha256),
+        ])
+        let run = schedule.run(for: "\(fileName)#\(sha256.prefix(32))", cause: .file, details: details.serialized())
+        var verdict = FileVerdict(.wait)
+        if try schedule.isRepetition(run) {
+            try schedule.noteRepetition(run)
+            var own = DeliveryRecord(key: transaction.newKey(), scheduleKey: schedule.row.key, claim: claim)
+            (own.outcome, own.expiresAt) = (.completed, transaction.now + DeliveryRecord.longestMemory * 1_000)
+            try transaction.emit(DeliverySaved(own))
+            verdict = FileVerdict(.done)
+        } else if schedule.hasRoom {
+            try schedule.deliver(run, remembering: ScheduleDefinition(schedule.row.definition).memory, claim: claim)
+        }
+        try schedule.save()
+        return .content(verdict)
+    }
+
+    private func verdict(on delivery: DeliveryRecord, in state: any GroupState) throws -> FileVerdict {
+        let run = try state.rows(RunRecord.self).get(delivery.key)
+        guard let outcome = delivery.outcome else {
+            return run == nil
+                ? FileVerdict(.failed, reason: "its schedule was deleted during its run") : FileVerdict(.wait)
+        }
+        guard outcome != .completed else { return FileVerdict(.done) }
+        let details = [run?.instanceKey.map { "process instance \($0)" }, run?.reason].compactMap { $0 }
+        return FileVerdict(
+            .failed,
+            reason: (["run \(delivery.runID) is \(outcome.word)"] + details).joined(separator: "; ")
+        )
+    }
+}
+
+/// What is to become of a file that a node has claimed.
+package struct FileVerdict: AnswerKind, FieldCoded {
+    /// Where it goes.
+    package enum Place: UInt8, NumberedWord {
+        /// Nowhere yet.
+        case wait = 0
+        case done = 1
+        case failed = 2
+    }
+
+    package static let number: UInt8 = 182
+    package static let blank = Self(.wait)
+
+    package var place: Place
+    /// Why it has failed.
+    package var reason: String?
+    package var receipt: Receipt? { nil }
+
+    init(_ place: Place, reason: String? = nil) { (self.place, self.reason) = (place, reason) }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("place", &place)
+        try visitor.field("reason", &reason)
+    }
+}

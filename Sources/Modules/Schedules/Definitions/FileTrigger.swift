@@ -1,0 +1,53 @@
+import StateMachine
+
+/// Which files of its folder a schedule takes.
+package struct FileTrigger: Hashable, Sendable {
+    /// The field `source` of such schedules.
+    package static let source = "file"
+
+    /// As in a shell: `*`, `?` and `[…]`.
+    package let pattern: String
+    let stableSeconds: Int64
+
+    init(_ given: Properties) throws(Rejection) {
+        pattern = try given.text("pattern", limit: 100) ?? "*"
+        stableSeconds = try given.seconds("stableFor", atMost: Zone.day) ?? 5
+    }
+
+    /// Nil for the definition of another kind of schedule.
+    package init?(definition: [UInt8]) {
+        guard case .file(let trigger)? = (try? ScheduleDefinition(definition))?.trigger else { return nil }
+        self = trigger
+    }
+}
+
+/// Says which files have stopped changing. It goes by what it has seen itself, not by their dates: those come from the
+/// clock of another machine, and programs that copy files set them.
+package struct FileSettling: Sendable {
+    /// What differs once a file is written to or replaced.
+    package typealias Stamp = [Int64]
+
+    /// What programs call files that they are still writing.
+    private static let unfinished = [".tmp", ".part", ".filepart", ".crdownload", "~"]
+
+    private var seen: [String: (stamp: Stamp, since: Int64)] = [:]
+
+    package init() {}
+
+    /// Whether a file of this name can ever be taken.
+    package static func isCandidate(_ name: String) -> Bool {
+        !name.hasPrefix(".") && !unfinished.contains(where: name.lowercased().hasSuffix)
+    }
+
+    /// Takes note of a look at the folder.
+    ///
+    /// - Parameter now: milliseconds of a clock that never jumps.
+    /// - Returns: the files that have been the same for long enough, those first that came to rest first.
+    package mutating func settled(_ files: [String: Stamp], for trigger: FileTrigger, now: Int64) -> [String] {
+        seen = files.reduce(into: [:]) { next, file in
+            next[file.key] = seen[file.key].flatMap { $0.stamp == file.value ? $0 : nil } ?? (file.value, now)
+        }
+        return seen.filter { now - $0.value.since >= trigger.stableSeconds * 1_000 }
+            .sorted { ($0.value.since, $0.key) < ($1.value.since, $1.key) }.map(\.key)
+    }
+}

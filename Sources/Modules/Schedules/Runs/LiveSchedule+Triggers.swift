@@ -1,0 +1,102 @@
+import Hashing
+import Identifiers
+import JSON
+import Records
+import StateMachine
+
+/// What events do to a schedule.
+extension LiveSchedule {
+    /// Bytes that an event may bring along: they wait in the state with its run.
+    static let payloadLimit = 64 << 10
+
+    /// The run for an event. Its id follows from the event's.
+    ///
+    /// - Parameter details: the value of the variable `trigger`, in JSON.
+    func run(for id: String, cause: RunCause, details: [UInt8]) -> RunRecord {
+        let isPlain = id.utf8.count <= 128 && id.utf8.allSatisfy { (33...126).contains($0) }
+        var run = run(isPlain ? id : Digest.hexadecimal(Digest.of(Array(id.utf8))), cause: cause, at: now)
+        run.variables = Array("{\"\(Trigger.variable)\":".utf8) + details + [UInt8(ascii: "}")]
+        return run
+    }
+
+    /// Whether its event has come before. A file whose run did not complete may be brought again.
+    func isRepetition(_ run: RunRecord) throws -> Bool {
+        let values: [IndexValue] = [.key(row.key), .text(run.runID)]
+        let rows = state.rows(DeliveryRecord.self)
+        guard let last = try rows.scan(DeliveryRecord.identified, values, isReversed: true, limit: 1).first else {
+            return false
+        }
+        if last.claim != nil, last.outcome != .completed { return last.outcome == nil }
+        return last.repeatsUntil > now
+    }
+
+    /// Has the run of an event wait for its turn, and remembers the event.
+    ///
+    /// - Parameter seconds: for how long.
+    /// - Returns: the key of the run, unless it is skipped.
+    @discardableResult
+    func deliver(_ run: RunRecord, remembering seconds: Int64, claim: String? = nil) throws -> Key? {
+        let key = try admit(run)
+        var delivery = DeliveryRecord(key: key ?? transaction.newKey(), scheduleKey: row.key, runID: run.runID)
+        (delivery.claim, delivery.repeatsUntil) = (claim, now + seconds * 1_000)
+        delivery.expiresAt = claim == nil ? delivery.repeatsUntil : now + DeliveryRecord.longestMemory * 1_000
+        try transaction.emit(DeliverySaved(delivery))
+        return key
+    }
+
+    func noteRepetition(_ run: RunRecord) throws { try leaveOut(run, as: .skipped, reason: "it has come before") }
+
+    /// For senders that can try again.
+    var queueIsFull: Rejection {
+        Rejection(.invalidState, "Expected room for another run of '\(row.name)', but there is none; try again later")
+    }
+
+    /// Tells whoever waits for the end of a run: the claim of its file, and the schedules that follow this one.
+    func announceEnd(of run: RunRecord) throws {
+        if run.cause == .file, var delivery = try state.rows(DeliveryRecord.self).get(run.key) {
+            (delivery.outcome, delivery.expiresAt) = (run.state, now + DeliveryRecord.longestMemory * 1_000)
+            try transaction.emit(DeliverySaved(delivery))
+        }
+        guard run.state != .skipped else { return }
+        for other in try state.schedules(waitingFor: .after(schedule: row.name, outcomes: []), tenantID: row.tenantID) {
+            // This is part of the end of an instance, which nothing here may refuse.
+            guard case .after(_, let outcomes)? = (try? ScheduleDefinition(other.definition))?.trigger,
+                outcomes.contains(run.state)
+            else { continue }
+            let details = JSONValue(members: [
+                "schedule": .string(row.name), "runId": .string(run.runID), "state": .string(run.state.word),
+                "processInstanceKey": run.instanceKey.map { .string("\($0)") } ?? .null,
+            ])
+            let follower = LiveSchedule(other, in: transaction)
+            try follower.admit(follower.run(for: run.runID, cause: .after, details: details.serialized()))
+            try follower.save()
+        }
+    }
+
+    func receive(_ message: PublishedMessage) throws {
+        var details = JSONWriter()
+        details.beginObject()
+        details.member("name", message.name)
+        details.member("correlationKey", message.correlationKey)
+        details.key("variables")
+        details.beginObject()
+        for variable in message.variables {
+            details.key(variable.name)
+            details.raw(variable.value)
+        }
+        details.endObject()
+        details.endObject()
+        // As for the engine, an id names a message together with its correlation key.
+        let id = message.id.map { "\(message.correlationKey.utf8.count):\(message.correlationKey):\($0)" }
+        let run = run(for: id ?? "message-\(message.key)", cause: .message, details: details.bytes)
+        if details.bytes.count > Self.payloadLimit {
+            try leaveOut(run, as: .failed, reason: "the message has more than \(Self.payloadLimit) bytes")
+        } else if try id != nil && isRepetition(run) {
+            try noteRepetition(run)
+        } else if id == nil || !hasRoom {
+            try admit(run)
+        } else {
+            try deliver(run, remembering: (try? ScheduleDefinition(row.definition))?.memory ?? Zone.day)
+        }
+    }
+}
