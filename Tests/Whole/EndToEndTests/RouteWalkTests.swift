@@ -12,6 +12,7 @@ import Testing
         "GET /thalweg/v1/live", "GET /thalweg/v1/ready", "GET /v2/status", "POST /v2/setup/user",
         "POST /thalweg/v1/session", "GET /", "HEAD /", "GET /assets/{version}/{file}", "HEAD /assets/{version}/{file}",
         "GET /assets/{version}/{folder}/{file}", "HEAD /assets/{version}/{folder}/{file}",
+        "POST /thalweg/v1/webhooks/{name}",
     ]
     /// What everybody who has logged in is told: about the server, and about themselves. The event stream has no end;
     /// `api_tests.py` sees that it keeps to rights and tenants.
@@ -45,6 +46,8 @@ import Testing
         _ = try await root.start("guarded", tenant: tenant)
         let variables = "/v2/cluster-variables/tenants/\(keys["tenantId"] ?? "")"
         try await root.call("POST", variables, #"{"name":"host","value":"s3cr3t"}"#)
+        let schedule = #"{"processDefinitionId":"guarded","at":"2999-01-01","timeZone":"UTC"}"#
+        try await root.call("PUT", "/thalweg/v1/schedules/host?tenantId=\(keys["tenantId"] ?? "")", schedule)
         try await root.call("POST", "/v2/process-instances/resumption", #"{"filter":{}}"#)
         for (name, collection) in [
             ("processInstanceKey", "process-instances"), ("processDefinitionKey", "process-definitions"),
