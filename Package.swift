@@ -89,6 +89,9 @@ let package = Package(
         // Loads libcurl when it is needed, and makes its calls, which take variable arguments.
         .target(name: "CCurl", path: "Sources/CLibraries/CCurl"),
 
+        // What built-in jobs need of the system: a keeper for their processes, and libarchive, loaded when needed.
+        .target(name: "CJobs", path: "Sources/CLibraries/CJobs"),
+
         // The console's pages, as bytes.
         .target(name: "CConsoleSite", path: "Sources/CLibraries/CConsoleSite"),
 
@@ -144,9 +147,17 @@ let package = Package(
         ),
         .target(
             name: "InstalledModules",
-            dependencies: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "StateMachine"],
+            dependencies: [
+                "Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Runners", "StateMachine",
+            ],
             path: "Sources/Modules/InstalledModules",
             swiftSettings: optimised
+        ),
+        .target(
+            name: "Runners",
+            dependencies: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"],
+            path: "Sources/Modules/Runners",
+            swiftSettings: settings
         ),
         .target(
             name: "Comparison",
@@ -205,6 +216,15 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "BuiltInJobs",
+            dependencies: [
+                "CExpat", "CJobs", "COpenSSL", "FEEL", "Hashing", "JSON", "ProcessKit", nioCore, nioHTTP1,
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+            ],
+            path: "Sources/Edges/BuiltInJobs",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Channels",
             dependencies: [
                 "Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON",
@@ -230,7 +250,8 @@ let package = Package(
         .target(
             name: "CommandLineClient",
             dependencies: [
-                "BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
+                "BPMNParsing", "BuiltInJobs", "ClusterCertificates", "FEEL", "JSON", "ProcessKit", argumentParser,
+                nioCore, nioHTTP1, nioPosix,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nioSSL,
                 .product(name: "Subprocess", package: "swift-subprocess"),
@@ -264,8 +285,8 @@ let package = Package(
             name: "HTTPAPI",
             dependencies: [
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
-                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle,
-                logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners", hummingbirdCore,
+                lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
                 .product(name: "NIOHTTP2", package: "swift-nio-http2"),
                 .product(name: "NIOTLS", package: "swift-nio"),
             ],
@@ -391,7 +412,7 @@ let package = Package(
             name: "ProcessEngineTests",
             dependencies: [
                 "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "Identity",
-                "InstalledModules", "ProcessEngine", "Randomness", "Records", "SQLite", "StateStore",
+                "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "StateStore",
             ],
             path: "Tests/Modules/ProcessEngineTests",
             exclude: ["Golden", "Models"],
@@ -465,6 +486,13 @@ let package = Package(
             name: "HealthTests",
             dependencies: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"],
             path: "Tests/Cores/HealthTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "BuiltInJobsTests",
+            dependencies: ["BuiltInJobs", "FEEL", "JSON", "ProcessKit"],
+            path: "Tests/Edges/BuiltInJobsTests",
+            exclude: ["shop.py"],
             swiftSettings: settings
         ),
         .testTarget(
@@ -581,7 +609,7 @@ let package = Package(
             name: "StateStoreTests",
             dependencies: [
                 "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "PlainState",
-                "ProcessEngine", "Randomness", "Records", "SQLite", "SimulatedDisk", "StateStore",
+                "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "SimulatedDisk", "StateStore",
             ],
             path: "Tests/Edges/StateStoreTests",
             swiftSettings: settings

@@ -39,6 +39,8 @@ struct AlarmDebouncer: Sendable {
         }
         var absent: [String: WallTime] = [:]
         for alarm in open where present[alarm.name] == nil && !isUndecided(alarm.finding) {
+            // No node can see whether a process still has its problem: a job or a person has to say so.
+            if alarm.finding.kind == AlarmKind.process.rawValue, alarm.acknowledgedAt == nil { continue }
             let since = absentSince[alarm.name] ?? now
             absent[alarm.name] = since
             let delay = policy.clearDelaySeconds * 1_000 * max(1, min(alarm.count, Self.longestClearFactor))

@@ -25,13 +25,15 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case channelFailing = "channel-failing"
     case channelsDiffer = "channels-differ"
     case alarmStorm = "alarm-storm"
+    /// Raised by a job, not by what nodes measure.
+    case process
     case test
 
     /// For how many milliseconds a finding must last before it raises an alarm.
     var raiseDelay: Int64 {
         switch self {
         case .nodeDown, .siteLost, .diskStalled, .diskSpace, .certificateExpiry, .stateMismatch, .fileDamage: 0
-        case .backupOld, .alarmStorm, .test: 0
+        case .backupOld, .alarmStorm, .process, .test: 0
         case .quorumLost, .incidents: 2_000
         case .linkDown, .noLeader, .singleCopy, .clockSkew: 5_000
         case .replicaLag, .memoryHigh: 30_000
@@ -68,6 +70,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .channelFailing: "Fix the receiver, then try it with 'thalweg alarms test'."
         case .channelsDiffer: "Give every node the same --alarms file and reload them."
         case .alarmStorm: "Run 'thalweg alarms' and look for the common cause."
+        case .process: "Do what the summary says, then acknowledge the alarm, which clears it."
         case .test: "Nothing: the channel works."
         }
     }

@@ -54,6 +54,7 @@ package struct HTTPAPIConfiguration: Sendable {
     package var hostNames: Set<String> = ["localhost"]
     /// The Camunda version whose API is served; clients choose their features by it (`gatewayVersion`).
     package var compatibleVersion: String
+    package var runners = RunnerServices()
 
     package init(
         host: String = "127.0.0.1",

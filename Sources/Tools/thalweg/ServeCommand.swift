@@ -152,6 +152,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Backups") var backups: BackupOptions
 
+    @OptionGroup(title: "Built-in jobs") var runner: OwnRunnerOptions
+
     @OptionGroup(title: "Console") var console: ConsoleOptions
 
     mutating func run() async throws {
@@ -284,7 +286,11 @@ struct ServeCommand: AsyncParsableCommand {
                     .init(service: LastAuditEntries(gate: gate)), .init(service: server),
                     .init(service: Reload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
-                ] + (opening.map { [.init(service: $0)] } ?? []),
+                ]
+                    + runner.runner(of: node, api, hasTenants: access.login.multiTenancy, logger).map {
+                        .init(service: $0)
+                    }
+                    + (opening.map { [.init(service: $0)] } ?? []),
                 logger: logger
             )
         )
@@ -304,6 +310,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func apiConfiguration() throws -> HTTPAPIConfiguration {
         var api = try access.configuration(host: host, port: port)
+        api.runners = try runner.services(data: data, logRetention: retentionDuration())
         api.inheritedSocket = RestartInPlace.takeSocket()
         return api
     }

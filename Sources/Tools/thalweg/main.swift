@@ -11,7 +11,8 @@ struct Thalweg: AsyncParsableCommand {
         abstract: "A clustered engine for business processes and jobs.",
         discussion: ClientCommands.discussion,
         version: ThalwegVersion.current,
-        subcommands: [ServeCommand.self, ClusterCommand.self, LogCommand.self] + ClientCommands.subcommands
+        subcommands: [ServeCommand.self, RunnerCommand.self, ClusterCommand.self, LogCommand.self]
+            + ClientCommands.subcommands
             + [BackupCommand.self, RestoreCommand.self, RecoverCommand.self] + DrillCommands.subcommands
     )
 }

@@ -154,6 +154,17 @@ import Testing
         #expect(world.told("ping").count == 3)
     }
 
+    @Test func `an alarm of a process stays until somebody acknowledges it`() throws {
+        try world.operate(.seen(AlarmKind.process.finding(.warning, "prices", "No prices.")))
+        world.run(seconds: 600, tick: 1_000)
+        #expect(world.told() == ["raised process:prices"] && world.book["process:prices"]?.isOpen == true)
+
+        try world.operate(.acknowledge(alarm: "process:prices", comment: ""))
+        world.run(seconds: 600, tick: 1_000)
+
+        #expect(world.book["process:prices"]?.isOpen == false)
+    }
+
     @Test func `ten thousand alarms in a minute become a summary, and hide nothing else`() {
         var queue = NodeFacts.JobQueue()
         (queue.waiting, queue.oldestSeconds) = (1, 601)

@@ -143,12 +143,14 @@ private func clientFailure<Result>(_ body: () async throws -> Result) async -> C
                 isLeased: false
             ),
             settings: .init(parallel: parallel, jobLimit: jobLimit, endsWhenIdle: once),
-            rules: OutcomeRules(backoff: .seconds(5), outputLimitBytes: 10_000),
-            runner: CommandRunner(
-                command: command,
-                timeout: timeout,
-                outputLimitBytes: 10_000,
-                killDelay: .milliseconds(100)
+            work: CommandWork(
+                rules: OutcomeRules(backoff: .seconds(5), outputLimitBytes: 10_000),
+                runner: CommandRunner(
+                    command: command,
+                    timeout: timeout,
+                    outputLimitBytes: 10_000,
+                    killDelay: .milliseconds(100)
+                )
             ),
             onReport: { _ in },
             onNote: { notes.add($0) }

@@ -5,6 +5,7 @@ import Identifiers
 import Identity
 import Randomness
 import Records
+import Runners
 import SQLite
 import Testing
 
@@ -512,4 +513,7 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(TokenRecord.blank)
     try state.insert(IdentityVersionRecord.blank)
     try state.insert(AuditRecord.blank)
+    try state.insert(JobLogRecord.blank)
+    try state.insert(ConnectionRecord.blank)
+    try state.insert(LockRecord.blank)
 }

@@ -66,7 +66,8 @@ import Testing
             if rejection?.reason.contains("for nodes only") == true { forNodes.insert(kind.name) }
         }
 
-        #expect(forNodes == ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT"])
+        let forJobs = ["ACQUIRE_LOCK", "NOTE_CONNECTION_USE", "RELEASE_LOCKS"]
+        #expect(forNodes == Set(["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT"] + forJobs))
     }
 
     @Test func `rights come through groups and roles, and travel unchanged`() throws {

@@ -398,7 +398,8 @@ enum CodingSamples {
         deployment: answers[1].deployment
     )
 
-    static let events: [(name: String, event: Event)] = (instructions + kinds + batches + deliveries).map {
+    static let events: [(name: String, event: Event)] = (instructions + kinds + batches + deliveries + runnerEvents).map
+    {
         ($0.name, Event($0.event))
     }
 

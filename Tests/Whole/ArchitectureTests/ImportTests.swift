@@ -88,9 +88,11 @@ enum Project {
         ),
         // The list of modules: the only place that knows them all.
         "InstalledModules": Rule(
-            ours: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "StateMachine"],
+            ours: ["Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Runners", "StateMachine"],
             isPure: true
         ),
+        // Reads the engine's jobs, so that a lease is checked in the same step as what it allows (decision 161).
+        "Runners": Rule(ours: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"], isPure: true),
         "ClusterState": Rule(ours: ["Records", "StateMachine"], isPure: true),
         "Outcomes": Rule(ours: ["StateMachine"], isPure: true),
         "ReplicaCore": Rule(
@@ -120,6 +122,11 @@ enum Project {
             ours: ["Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON"],
             others: ["Subprocess", "SystemPackage"]
         ),
+        // What runners do: processes, requests, files and rows. It knows nothing of the cluster.
+        "BuiltInJobs": Rule(
+            ours: ["CExpat", "CJobs", "COpenSSL", "FEEL", "Hashing", "JSON", "ProcessKit"],
+            others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1"]
+        ),
         "SQLite": Rule(ours: ["CSQLite"]),
         "StorageFiles": Rule(ours: ["CFileIdentity"]),
         "RaftLog": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"]),
@@ -139,7 +146,7 @@ enum Project {
         "HTTPAPI": Rule(
             ours: [
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
-                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine",
+                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners",
             ],
             others: [
                 "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL", "NIOTLS",
@@ -148,7 +155,7 @@ enum Project {
         ),
         // Models are checked without a server, by the same code.
         "CommandLineClient": Rule(
-            ours: ["BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit"],
+            ours: ["BPMNParsing", "BuiltInJobs", "ClusterCertificates", "FEEL", "JSON", "ProcessKit"],
             others: [
                 "ArgumentParser", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Subprocess",
                 "SystemPackage",
@@ -187,7 +194,7 @@ enum Project {
     ]
 
     private static let librariesInC: Set<String> = [
-        "CConsoleSite", "CCurl", "CExpat", "CFileIdentity", "CLibuv", "COpenSSL", "CSQLite", "CZstd",
+        "CConsoleSite", "CCurl", "CExpat", "CFileIdentity", "CJobs", "CLibuv", "COpenSSL", "CSQLite", "CZstd",
     ]
 
     @Test func `each target imports only what the table allows`() throws {
@@ -265,8 +272,11 @@ enum Project {
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
                 case "COpenSSL":
                     #expect(
-                        ["Authentication", "Channels", "ClusterCertificates", "ClusterTransport", "Hashing"]
-                            .contains(file.target),
+                        [
+                            "Authentication", "BuiltInJobs", "Channels", "ClusterCertificates", "ClusterTransport",
+                            "Hashing",
+                        ]
+                        .contains(file.target),
                         "\(file.path)"
                     )
                 default: break

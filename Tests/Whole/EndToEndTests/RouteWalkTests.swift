@@ -26,6 +26,8 @@ import Testing
         "/assignment": #"{"assignee":"a"}"#, "/variables": #"{"variables":{"a":1}}"#,
         "business-id-assignment": #"{"businessId":"a"}"#, "}/activation": #"{"elements":[{"elementId":"a"}]}"#,
         "}/migration": #"{"targetProcessDefinitionKey":"1","mappingInstructions":[]}"#,
+        "}/log": #"{"jobLeaseToken":"a"}"#, "}/lock": #"{"jobLeaseToken":"a"}"#, "}/alarm": #"{"jobLeaseToken":"a"}"#,
+        "}/connection": #"{"jobLeaseToken":"a"}"#,
         "}/modification": #"{"terminateInstructions":[{"elementId":"Work"}]}"#,
     ]
 

@@ -11,7 +11,7 @@ extension APIRequest {
         self.init(method: method, root: root, path: path, body: body.map { .json($0.value) } ?? .none, subject: about)
     }
 
-    private static func encoded(_ byte: UInt8) -> String {
+    static func encoded(_ byte: UInt8) -> String {
         switch Unicode.Scalar(byte) {
         case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
         default: "%" + String(0x100 + Int(byte), radix: 16, uppercase: true).dropFirst()
@@ -21,7 +21,7 @@ extension APIRequest {
     private static let tenantCommands = ["/process-instances", "/messages/publication", "/signals/broadcast"]
     private static let tenantCollections = [
         "/process-definitions/", "/process-instances/", "/element-instances/", "/incidents/", "/jobs/", "/user-tasks/",
-        "/variables/", "/signal-subscriptions/", "/audit-logs/",
+        "/variables/", "/signal-subscriptions/", "/audit-logs/", "/job-logs/", "/connections/", "/locks/",
     ]
 
     /// The same request within one tenant: what it makes, activates, finds or changes by a filter. A key names its

@@ -138,11 +138,13 @@ struct WorkCommand: AsyncParsableCommand {
                 jobLimit: self.jobLimit,
                 endsWhenIdle: self.isOnce
             ),
-            rules: OutcomeRules(backoff: self.backoff.duration, outputLimitBytes: self.outputLimitBytes),
-            runner: CommandRunner(
-                command: self.command,
-                timeout: self.timeout.duration,
-                outputLimitBytes: self.outputLimitBytes
+            work: CommandWork(
+                rules: OutcomeRules(backoff: self.backoff.duration, outputLimitBytes: self.outputLimitBytes),
+                runner: CommandRunner(
+                    command: self.command,
+                    timeout: self.timeout.duration,
+                    outputLimitBytes: self.outputLimitBytes
+                )
             ),
             onReport: { report in try Console.line(isJSON ? report.document.compactText : report.line) },
             onNote: { text in Console.note(TerminalText.sanitizedLines(text)) }
@@ -162,6 +164,7 @@ extension JobReport {
             text = "failed after \(time), \(retries) \(retries == 1 ? "retry" : "retries") left: \(message)"
         case .threw(let code, let message, _):
             text = "BPMN error \(code) after \(time)" + (message.isEmpty ? "" : ": \(message)")
+        case .released(_, let reason): text = "given up after \(time): \(reason)"
         }
         let unreported = self.reportFailure.map { " (the server does not know: \($0))" } ?? ""
         return TerminalText.sanitized("job \(self.jobKey) \(text)\(unreported)")
@@ -181,6 +184,9 @@ extension JobReport {
             fields["outcome"] = .string("bpmnError")
             fields["errorCode"] = .string(code)
             fields["errorMessage"] = message.isEmpty ? nil : .string(message)
+        case .released(_, let reason):
+            fields["outcome"] = .string("released")
+            fields["errorMessage"] = .string(reason)
         }
         fields["isReported"] = .bool(self.isReported)
         fields["reportError"] = self.reportFailure.map { .string($0) }

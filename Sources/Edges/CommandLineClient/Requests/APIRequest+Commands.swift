@@ -146,6 +146,7 @@ extension APIRequest {
             body["fetchVariable"] = .array(query.fetchedVariables.map { .string($0) })
         }
         body["requestTimeout"] = .integer(longPoll.map { $0.wholeMilliseconds } ?? -1)
+        if query.isForOwnTenants { body["tenantFilter"] = .string("ASSIGNED") }
         if query.isLeased { body["withLease"] = .bool(true) }
         return APIRequest(
             method: .post,
@@ -156,11 +157,19 @@ extension APIRequest {
         )
     }
 
+    /// Lets the activation end so long from now, if it is still the job's last.
+    static func setTimeout(_ timeout: Duration, of job: ActivatedJob) -> APIRequest {
+        var body = JSONFields(texts: ["jobLeaseToken": job.leaseToken])
+        body["changeset"] = JSONValue(members: ["timeout": .integer(timeout.wholeMilliseconds)])
+        return APIRequest(.patch, "jobs", job.key, body: body, about: "job \(job.key)")
+    }
+
     /// Tells the server how a job ended. Under its idempotency key it can be repeated after a lost answer.
     static func report(_ outcome: JobOutcome, for job: ActivatedJob) -> APIRequest {
         var body = JSONFields()
         let action: String
         switch outcome {
+        case .released(let wait, _): return .setTimeout(wait, of: job)
         case .completed(let variables):
             action = "completion"
             body["variables"] = variables

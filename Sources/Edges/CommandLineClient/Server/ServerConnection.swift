@@ -28,7 +28,7 @@ struct ServerConnection: Sendable {
         configuration.httpVersion = .http1Only
         configuration.timeout.connect = .seconds(5)
         configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
+        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 1_024
         let servers = ServerRotation(settings.address, others: settings.otherAddresses)
         if servers.inTurn.contains(where: \.isSecure) { configuration.tlsConfiguration = try Self.security(settings) }
         return try await HTTPClient.withHTTPClient(configuration: configuration) { client in

@@ -14,9 +14,13 @@ struct JobQuery: Equatable, Sendable {
     let fetchedVariables: [String]
     /// Whether activations carry a lease token that makes late reports of another worker fail.
     let isLeased: Bool
+    /// For work that extends its activation: how long one lasts, whatever `commandTimeout` is.
+    var lease: Duration?
+    /// Whether jobs of all tenants of the worker are wanted.
+    var isForOwnTenants = false
 
     /// The activation timeout told to the server.
-    var activationTimeout: Duration { self.commandTimeout + Self.reportingMargin }
+    var activationTimeout: Duration { self.lease ?? self.commandTimeout + Self.reportingMargin }
 }
 
 /// A job as the server handed it out, as far as the worker needs it.
@@ -29,12 +33,16 @@ struct ActivatedJob: Equatable, Sendable {
     let processInstanceKey: String
     let processID: String
     let elementID: String
+    let elementInstanceKey: String
+    let tenantID: String
     let variables: JSONValue
     let customHeaders: JSONValue
     let leaseToken: String?
+    /// By `Attempt.now`: the activation began no earlier.
+    let askedAt: Int64
 
     /// Reads one entry of an activation's answer; nil when it has no key.
-    init?(_ value: JSONValue) {
+    init?(_ value: JSONValue, askedAt: Int64 = 0) {
         guard let key = value.member("jobKey")?.stringValue, !key.isEmpty else { return nil }
         self.key = key
         self.type = value.member("type")?.stringValue ?? ""
@@ -43,14 +51,17 @@ struct ActivatedJob: Equatable, Sendable {
         self.processInstanceKey = value.member("processInstanceKey")?.stringValue ?? ""
         self.processID = value.member("processDefinitionId")?.stringValue ?? ""
         self.elementID = value.member("elementId")?.stringValue ?? ""
+        self.elementInstanceKey = value.text("elementInstanceKey")
+        self.tenantID = value.text("tenantId")
+        self.askedAt = askedAt
         self.variables = value.member("variables") ?? JSONFields().value
         self.customHeaders = value.member("customHeaders") ?? JSONFields().value
         self.leaseToken = value.member("jobLeaseToken")?.stringValue
     }
 
     /// The jobs of an activation's answer; entries without a key are left out.
-    static func list(_ answer: JSONValue) -> [ActivatedJob] {
-        (answer.member("jobs")?.arrayValue ?? []).compactMap { ActivatedJob($0) }
+    static func list(_ answer: JSONValue, askedAt: Int64 = 0) -> [ActivatedJob] {
+        (answer.member("jobs")?.arrayValue ?? []).compactMap { ActivatedJob($0, askedAt: askedAt) }
     }
 
     /// What the command finds in its environment; no value holds a NUL byte, which an environment cannot carry.

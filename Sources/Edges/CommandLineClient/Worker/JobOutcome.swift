@@ -8,6 +8,8 @@ enum JobOutcome: Equatable, Sendable {
     case failed(retries: Int, message: String, backoff: Duration)
     /// A modelled BPMN error.
     case threw(code: String, message: String, variables: JSONValue?)
+    /// Neither done nor failed: it is offered again after a while, with the retries it has.
+    case released(after: Duration, reason: String)
 }
 
 /// How a command ended, as the operating system told it.

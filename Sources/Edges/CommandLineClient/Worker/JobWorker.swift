@@ -1,6 +1,30 @@
+import BuiltInJobs
 import JSON
 
-/// Carries out what a ``WorkerState`` decides: polls the server, runs commands, reports their outcomes.
+/// What a worker does with each job.
+protocol JobWork: Sendable {
+    func outcome(of job: ActivatedJob) async -> JobOutcome
+    /// What is reported in place of an outcome that the server does not take.
+    func failure(of job: ActivatedJob, refusedBecause reason: String) -> JobOutcome
+}
+
+/// The work of `thalweg work`: one command for each job.
+struct CommandWork: JobWork {
+    let rules: OutcomeRules
+    let runner: CommandRunner
+
+    func outcome(of job: ActivatedJob) async -> JobOutcome {
+        let result = await self.runner.run(input: job.variables.serialized(), environment: job.environment)
+        return self.rules.outcome(of: result, retries: job.retries)
+    }
+
+    func failure(of job: ActivatedJob, refusedBecause reason: String) -> JobOutcome {
+        let message = "the result was refused: \(reason)"
+        return .failed(retries: max(0, job.retries - 1), message: message, backoff: self.rules.backoff)
+    }
+}
+
+/// Carries out what a ``WorkerState`` decides: polls the server, has the work done, reports its outcomes.
 struct JobWorker: Sendable {
     /// How long the server may hold a poll open when there is no job.
     static let longPoll: Duration = .seconds(10)
@@ -10,8 +34,7 @@ struct JobWorker: Sendable {
     let connection: ServerConnection
     let query: JobQuery
     let settings: WorkerState.Settings
-    let rules: OutcomeRules
-    let runner: CommandRunner
+    let work: any JobWork
     /// Called for each job that has ended.
     let onReport: @Sendable (JobReport) throws -> Void
     /// Called with notes for the user.
@@ -40,7 +63,7 @@ struct JobWorker: Sendable {
                             feed.yield(result)
                         }
                     case .cancelPoll: pollCancellation?.finish()
-                    case .run(let job): group.addTask { feed.yield(.ended(await self.work(on: job))) }
+                    case .run(let job): group.addTask { feed.yield(.ended(await self.finish(job))) }
                     case .handBack(let job): group.addTask { await self.handBack(job) }
                     case .wait(let duration):
                         group.addTask {
@@ -76,11 +99,14 @@ struct JobWorker: Sendable {
     }
 
     private func poll(_ count: Int, isLong: Bool) async -> WorkerState.Input? {
-        let request = APIRequest.activateJobs(self.query, count: count, longPoll: isLong ? Self.longPoll : nil)
+        // For all that a worker knows, a lease begins with its poll: most of it has to be left afterwards.
+        let wait = min(Self.longPoll, self.query.lease.map { $0 / 3 } ?? Self.longPoll)
+        let request = APIRequest.activateJobs(self.query, count: count, longPoll: isLong ? wait : nil)
+        let askedAt = Attempt.now
         do {
             let response = try await self.connection.exchange(request)
             switch ResponseJudgement(response, to: request) {
-            case .success: return .polled(ActivatedJob.list(try response.document()))
+            case .success: return .polled(ActivatedJob.list(try response.document(), askedAt: askedAt))
             case .retry(let failure): throw failure
             // No jobs within the server's own limit is no error for a worker.
             case .failure where response.status == 504 || response.status == 408: return .polled([])
@@ -96,16 +122,15 @@ struct JobWorker: Sendable {
         }
     }
 
-    /// Runs the command and reports its outcome.
-    private func work(on job: ActivatedJob) async -> JobReport {
-        let clock = ContinuousClock()
-        let start = clock.now
-        let result = await self.runner.run(input: job.variables.serialized(), environment: job.environment)
-        let elapsed = clock.now - start
-        var outcome = self.rules.outcome(of: result, retries: job.retries)
-        let deadline = start + self.query.activationTimeout + Self.reportingLimit
+    /// Has the work done and reports its outcome.
+    private func finish(_ job: ActivatedJob) async -> JobReport {
+        let start = ContinuousClock.now
+        var outcome = await self.work.outcome(of: job)
+        let (elapsed, isAbandoned) = (ContinuousClock.now - start, Task.isCancelled)
+        // A lease was extended for as long as the work took.
+        let deadline = (self.query.lease == nil ? start : .now) + self.query.activationTimeout + Self.reportingLimit
         var failure = await self.report(&outcome, of: job, until: deadline)
-        if result.ending == .abandoned { failure = failure ?? "the worker was ended" }
+        if isAbandoned { failure = failure ?? "the worker was ended" }
         return JobReport(jobKey: job.key, outcome: outcome, reportFailure: failure, elapsed: elapsed)
     }
 
@@ -133,11 +158,7 @@ struct JobWorker: Sendable {
             case .giveUp(let reason): return reason
             case .reportRefusal(let reason):
                 if case .failed = outcome { return reason }
-                outcome = .failed(
-                    retries: max(0, job.retries - 1),
-                    message: "the result was refused: \(reason)",
-                    backoff: self.rules.backoff
-                )
+                outcome = self.work.failure(of: job, refusedBecause: reason)
                 continue
             case .again(let isNowUncertain): isUncertain = isNowUncertain
             }

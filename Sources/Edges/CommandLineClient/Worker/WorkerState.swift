@@ -179,6 +179,7 @@ struct WorkerState: Equatable, Sendable {
         case .completed: self.tally.completed += 1
         case .failed: self.tally.failed += 1
         case .threw: self.tally.threw += 1
+        case .released: break
         }
     }
 

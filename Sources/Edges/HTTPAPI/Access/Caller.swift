@@ -2,6 +2,7 @@ import Authentication
 import Identifiers
 import Identity
 import ProcessEngine
+import Runners
 
 /// How somebody has shown who they are.
 enum Proof: Sendable {
@@ -9,13 +10,15 @@ enum Proof: Sendable {
     case password(username: String, hash: [UInt8])
     case token(TokenRecord)
     case provider(ProviderClaims)
+    /// The node's own runner.
+    case runner
 
     /// Of a user that the cluster keeps itself.
     var username: String? {
         switch self {
         case .password(let username, _): username
         case .token(let record): record.username
-        case .provider: nil
+        case .provider, .runner: nil
         }
     }
 
@@ -29,6 +32,7 @@ enum Proof: Sendable {
         case .password(let username, let hash): book[EntityID(.user, username)]?.passwordHash == hash
         case .token(let record): book.token(record.tokenID)?.key == record.key && !record.hasExpired(at: now)
         case .provider(let claims): claims.isValid(at: Double(now.rawValue) / 1_000)
+        case .runner: true
         }
     }
 }
@@ -63,6 +67,21 @@ struct Principal: Sendable {
         self.quotas = (access.isConfined ? access.tenants : []).compactMap { tenant in
             book[EntityID(.tenant, tenant)]?.quota?.requestsPerSecond.map { (tenant, $0) }
         }
+    }
+}
+
+extension Principal {
+    /// The node's own runner: it does built-in jobs in every tenant, and reads nothing.
+    init(runnerOf book: IdentityBook, jobTypes: [String], hasTenants: Bool) {
+        let all = [Access.everything]
+        let tenants = book.entities.map(\.entity).filter { $0.kind == .tenant }.map(\.name)
+        self.access = Access(
+            subject: "node:runner",
+            grants: [.work: jobTypes, .publish: all, .createInstance: all, .useConnection: all],
+            tenants: hasTenants ? tenants : [defaultTenantID],
+            isConfined: hasTenants
+        )
+        (self.entities, self.isClient, self.quotas) = ([], true, [])
     }
 }
 

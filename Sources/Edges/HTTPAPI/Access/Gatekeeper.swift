@@ -20,6 +20,8 @@ package final class Gatekeeper: Sendable {
         package var provider: IdentityProvider?
         /// How many requests a second this node serves for one user or client; nil for no limit.
         package var userRate: Int64?
+        /// For the door of the node's own runner, where nobody else is let in.
+        package var runner: (token: String, jobTypes: [String])?
 
         package init() {}
     }
@@ -58,7 +60,7 @@ package final class Gatekeeper: Sendable {
     /// - Returns: nil for a route that is open to everybody.
     /// - Throws: `Problem`: 401, 403, 429 or 503.
     func admit(_ call: Call, to need: RouteNeed) async throws -> Caller? {
-        guard need != .open else { return nil }
+        guard need != .open || self.settings.runner != nil else { return nil }
         let book = try await self.book()
         let proof = try await self.proof(of: call, book)
         guard let principal = self.principal(proof, book) else { throw Problem.unauthorized("an expired token") }
@@ -74,6 +76,12 @@ package final class Gatekeeper: Sendable {
     }
 
     private func proof(of call: Call, _ book: IdentityBook) async throws -> Proof {
+        if let runner = self.settings.runner {
+            guard SecretHash.areEqual(call.request.header("Authorization") ?? "", "Bearer \(runner.token)") else {
+                throw Problem.unauthorized("others than those of this node's runner, for which this port is")
+            }
+            return .runner
+        }
         guard let field = call.request.header("Authorization") else {
             guard let cookie = call.request.cookie(Self.cookieName) else { throw Problem.unauthorized("none") }
             // A page of another site cannot add a header field without asking first, and is never told that it may.
@@ -142,7 +150,10 @@ package final class Gatekeeper: Sendable {
         guard proof.holds(in: book, at: Self.now) else { return nil }
         let name = proof.cacheName
         if let known = self.principals.withLock({ $0.book === book ? $0.byName[name] : nil }) { return known }
-        let principal = Principal(proof, book, hasTenants: self.settings.hasTenants)
+        let hasTenants = self.settings.hasTenants
+        let principal =
+            self.settings.runner.map { Principal(runnerOf: book, jobTypes: $0.jobTypes, hasTenants: hasTenants) }
+            ?? Principal(proof, book, hasTenants: hasTenants)
         self.principals.withLock { cache in
             if cache.book !== book || cache.byName.count >= Self.principalLimit { cache = (book, [:]) }
             cache.byName[name] = principal

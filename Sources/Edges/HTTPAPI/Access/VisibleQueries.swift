@@ -1,6 +1,7 @@
 import Gateway
 import Identity
 import ProcessEngine
+import Runners
 
 /// Queries as one caller sees them. Searches leave out what the caller may not read; a row of another tenant is not
 /// there, and one that is only forbidden is refused. A view that is not named here shows nothing.
@@ -99,6 +100,10 @@ struct VisibleQueries: QueryGateway {
         case .globalListener: return Self.oneOf(self.access.resources(.globalListener("READ")), "id", view)
         case .engineOptions: return self.access.allows(.readSystem) ? [] : [Self.nothing]
         case .userTask: return self.tasks()
+        case .jobLog: return self.processes(.readInstance, view)
+        case .lock: return self.access.allows(.readInstance) ? [] : [Self.nothing]
+        case .connection where self.access.allows(.updateSystem): return []
+        case .connection: return Self.oneOf(self.access.resources(.listConnection), "name", view)
         case .processInstance, .elementInstance, .job, .incident, .variable, .timer, .messageSubscription,
             .correlatedSubscription, .signalSubscription, .conditionSubscription:
             return self.processes(.readInstance, view) + (self.itemPermission.map { self.processes($0, view) } ?? [])

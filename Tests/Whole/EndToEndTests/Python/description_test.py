@@ -6,6 +6,7 @@ TOKEN is an administrator's, MODEL is guarded.bpmn. The server is left in disord
 EXAMPLES of each operation and another SEED.
 """
 
+import os
 import re
 import sys
 
@@ -140,6 +141,22 @@ def fill():
         KNOWN[key] = step(f"POST /v2/{collection}/search", {})["items"][0][key]
 
 
+def walk_as_runner():
+    with open(os.path.join(os.path.dirname(MODEL), "built-in.bpmn"), "rb") as model:
+        call("POST", "/v2/deployments", files=[("resources", ("built-in.bpmn", model.read()))])
+    step("PUT /thalweg/v1/connections/{name}", {"type": "plain", "settings": {"a": "b"}})
+    step("POST /thalweg/v1/connections/{name}/test")
+    for kind in ["lock", "alarm"]:
+        variables = {"kind": kind, "arguments": {"connection": "a"}}
+        step("POST /v2/process-instances", {"processDefinitionId": "built-in", "variables": variables})
+        activation = {"type": f"thalweg:{kind}", "timeout": 600_000, "maxJobsToActivate": 1, "withLease": True}
+        job = step("POST /v2/jobs/activation", activation)["jobs"][0]
+        entries = [{"sequence": 1, "stream": "NOTE", "text": "a"}]
+        for action, body in [(kind, {"name": "a"}), ("connection", {}), ("log", {"entries": entries})]:
+            body["jobLeaseToken"] = job["jobLeaseToken"]
+            step(f"POST /thalweg/v1/jobs/{{jobKey}}/{action}", body, jobKey=job["jobKey"])
+
+
 def walk():
     """Every answer that has a schema, at least once."""
     trial = {"dryRun": "true"}
@@ -167,6 +184,7 @@ def walk():
     for kind in ["group", "role", "tenant"]:
         step(f"PUT /v2/{kind}s/{{id}}", {"name": "b"})
     step("POST /thalweg/v1/backups")
+    walk_as_runner()
     for name, operation in OPERATIONS.items():
         if name.startswith("GET") or name.endswith(("/search", "/statistics/element-instances")):
             send(operation.Case(path_parameters=existing(name)))

@@ -1,0 +1,86 @@
+#ifndef THALWEG_CJOBS_H
+#define THALWEG_CJOBS_H
+
+#include <iconv.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/* Milliseconds since the machine started, with the time that it slept. Setting the clock does not change them. */
+int64_t cjobs_now(void);
+
+/* Keeps other processes of the same user out of this one's memory and environment. */
+void cjobs_protect(void);
+
+/* Like renameat, but fails with EEXIST if the target is there. */
+int cjobs_rename_new(int from_folder, const char *from, int to_folder, const char *to);
+
+/* Where the needle first stands in the bytes, or -1. */
+ptrdiff_t cjobs_find(const void *bytes, size_t count, const void *needle, size_t length);
+
+/* The keeper is a process between a runner and a job's program. It kills the program and all its descendants when the
+ * program ends, when its deadline passes, or when the runner is gone. */
+
+struct cjobs_program {
+    const char *path;
+    char *const *arguments;
+    char *const *environment;
+    /* An open folder to run in. */
+    int directory;
+    /* Limits; 0 is none. */
+    uint64_t memory_bytes, cpu_seconds, file_bytes, open_files;
+    /* By cjobs_now. */
+    int64_t deadline;
+    /* Milliseconds between SIGTERM and SIGKILL. */
+    int64_t grace;
+};
+
+/* The runner's ends, which do not block. */
+struct cjobs_keeper {
+    pid_t identifier;
+    int input, output, errors, progress;
+    /* Takes messages of 8 bytes: a new deadline, or 0 to end the program. Gives reports. */
+    int control;
+};
+
+/* One comes when the program runs, and one when all is over. */
+struct cjobs_report {
+    pid_t program;
+    bool is_over;
+    /* Whether the deadline passed. */
+    bool is_late;
+    /* Why the program could not be started; else 0. */
+    int error;
+    /* As waitpid gives it. */
+    int status;
+    /* How many processes were left, and killed. */
+    int leftovers;
+};
+
+/* Returns 0, or an error number. */
+int cjobs_start(const struct cjobs_program *program, struct cjobs_keeper *keeper);
+
+/* Archives, by libarchive. */
+
+struct cjobs_archive;
+
+enum cjobs_format { CJOBS_ZIP, CJOBS_TAR, CJOBS_TAR_GZIP };
+enum cjobs_entry { CJOBS_FAILED, CJOBS_END, CJOBS_FILE, CJOBS_FOLDER, CJOBS_OTHER };
+
+/* Whether libarchive is there. Nothing below may be called before it has said so. */
+bool cjobs_archive_load(void);
+const char *cjobs_archive_error(struct cjobs_archive *archive, int *number);
+
+struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format);
+bool cjobs_archive_begin(struct cjobs_archive *archive, const char *name, int64_t size, int64_t modified);
+bool cjobs_archive_write(struct cjobs_archive *archive, const void *bytes, size_t count);
+bool cjobs_archive_finish(struct cjobs_archive *archive);
+
+struct cjobs_archive *cjobs_archive_open(int file);
+enum cjobs_entry cjobs_archive_next(struct cjobs_archive *archive, const char **name);
+ssize_t cjobs_archive_read(struct cjobs_archive *archive, void *bytes, size_t count);
+
+void cjobs_archive_free(struct cjobs_archive *archive);
+
+#endif

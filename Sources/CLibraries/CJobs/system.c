@@ -1,0 +1,42 @@
+/* Calls that Swift's Glibc does not have. */
+#define _GNU_SOURCE
+#include "CJobs.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <time.h>
+
+int64_t cjobs_now(void)
+{
+    struct timespec time;
+    clock_gettime(CLOCK_BOOTTIME, &time);
+    return (int64_t) time.tv_sec * 1000 + time.tv_nsec / 1000000;
+}
+
+void cjobs_protect(void)
+{
+    prctl(PR_SET_DUMPABLE, 0);
+}
+
+int cjobs_rename_new(int from_folder, const char *from, int to_folder, const char *to)
+{
+    int result = renameat2(from_folder, from, to_folder, to, RENAME_NOREPLACE);
+    if (result == 0 || errno != EINVAL)
+        return result;
+    /* Network file systems cannot do it in one step. */
+    struct stat facts;
+    if (fstatat(to_folder, to, &facts, AT_SYMLINK_NOFOLLOW) != 0)
+        return renameat(from_folder, from, to_folder, to);
+    errno = EEXIST;
+    return -1;
+}
+
+ptrdiff_t cjobs_find(const void *bytes, size_t count, const void *needle, size_t length)
+{
+    const char *found = memmem(bytes, count, needle, length);
+    return found ? found - (const char *) bytes : -1;
+}

@@ -1,0 +1,120 @@
+import CJobs
+package import JSON
+import Synchronization
+
+/// A connection with its secrets, as the holder of a lease gets it.
+package struct Connection: Hashable, Sendable {
+    let type: String
+    let settings: [String: String]
+    let secrets: [String: String]
+
+    /// Reads the API's form.
+    package init(_ value: JSONValue) {
+        func texts(_ name: String) -> [String: String] {
+            let members = value.objectValue?[name]?.objectValue?.members ?? []
+            return Dictionary(members.map { ($0.key, $0.value.stringValue ?? "") }) { $1 }
+        }
+        type = value.objectValue?["type"]?.stringValue ?? ""
+        (settings, secrets) = (texts("settings"), texts("secrets"))
+    }
+}
+
+/// One attempt at a job: what the work and whoever keeps its lease share.
+package final class Attempt: Sendable {
+    private struct State {
+        var leaseEnd: Int64
+        var isStopped = false
+        var connection: Connection?
+        var secrets = SecretMask()
+    }
+
+    /// Milliseconds by a clock that cannot be set, and that goes on while the process is frozen or the machine sleeps.
+    package static var now: Int64 { cjobs_now() }
+
+    let jobKey: String
+    /// Counts from 1.
+    let number: Int
+    package let idempotencyKey: String
+    /// What a program is told about the job.
+    let environment: [(name: String, value: String)]
+    private let state: Mutex<State>
+    private let log = Mutex(LogBuffer(start: Attempt.now))
+
+    package init(
+        jobKey: String,
+        number: Int,
+        idempotencyKey: String,
+        environment: [(name: String, value: String)] = [],
+        leaseEnd: Int64
+    ) {
+        self.jobKey = jobKey
+        self.number = number
+        self.idempotencyKey = idempotencyKey
+        self.environment = environment
+        state = Mutex(State(leaseEnd: leaseEnd))
+    }
+
+    // MARK: Lease
+
+    /// By `now`: until then no other attempt can have begun.
+    package var leaseEnd: Int64 { state.withLock { $0.leaseEnd } }
+
+    /// A lease that is over stays so.
+    package func extendLease(to end: Int64) {
+        state.withLock { if Self.now < $0.leaseEnd { $0.leaseEnd = max($0.leaseEnd, end) } }
+    }
+
+    /// Another attempt may have begun: no grace is given.
+    package func endLease() { state.withLock { $0.leaseEnd = min($0.leaseEnd, Self.now) } }
+
+    /// Asks the work to end soon.
+    package func stop() { state.withLock { $0.isStopped = true } }
+
+    var isStopped: Bool { state.withLock { $0.isStopped } }
+
+    /// Work calls this before each effect, and between pieces.
+    package func check() throws {
+        guard state.withLock({ !$0.isStopped && Self.now < $0.leaseEnd }) else { throw JobFailure.stopped }
+    }
+
+    // MARK: Secrets
+
+    var connection: Connection? { state.withLock { $0.connection } }
+    package var secrets: SecretMask { state.withLock { $0.secrets } }
+
+    /// Gives the work the connection that it names.
+    package func use(_ connection: Connection) {
+        state.withLock { $0.connection = connection }
+        for secret in connection.secrets.values { hide(secret) }
+    }
+
+    func hide(_ secret: String) { state.withLock { $0.secrets.add(secret) } }
+
+    // MARK: Log
+
+    /// Adds a line of the runner's own.
+    package func note(_ text: String) { write(Array(secrets.masked(text + "\n").utf8), to: .note) }
+
+    /// - Parameter bytes: masked already.
+    func write(_ bytes: [UInt8], to stream: LogBuffer.Stream) { log.withLock { $0.append(bytes, to: stream) } }
+
+    func progress(_ text: String) {
+        let masked = secrets.masked(text)
+        log.withLock { $0.setProgress(masked) }
+    }
+
+    /// The oldest entries of the log that the cluster does not have, as many as one request takes.
+    ///
+    /// - Parameter isLast: whether the work has ended.
+    package func unsentLog(isLast: Bool) -> [LogBuffer.Entry] {
+        log.withLock {
+            $0.seal(at: Self.now, isLast: isLast)
+            return $0.batch
+        }
+    }
+
+    /// The cluster has these, or will never take them.
+    package func forget(_ entries: [LogBuffer.Entry]) {
+        log.withLock { $0.forget(through: entries.last?.sequence ?? 0) }
+    }
+}

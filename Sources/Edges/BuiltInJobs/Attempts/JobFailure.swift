@@ -1,0 +1,49 @@
+import Glibc
+import ProcessKit
+
+/// Why an attempt has failed.
+package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
+    /// In capitals, like `EXIT_3`: policies and error branches go by it.
+    package let code: String
+    package let text: String
+    /// Whether trying again is pointless.
+    package let isFinal: Bool
+    /// How long the other side wants to be left alone.
+    package var backoff = Duration.zero
+
+    package init(_ code: String, _ text: String, isFinal: Bool = false) {
+        self.code = code
+        self.text = text
+        self.isFinal = isFinal
+    }
+
+    package var description: String { "\(code): \(text)" }
+
+    /// The job's arguments are wrong.
+    package static func invalid(_ text: String) -> JobFailure { JobFailure("INVALID", text, isFinal: true) }
+
+    static func notAllowed(_ text: String) -> JobFailure { JobFailure("NOT_ALLOWED", text, isFinal: true) }
+    static func unsupported(_ text: String) -> JobFailure { JobFailure("NOT_SUPPORTED", text, isFinal: true) }
+    static func tooLarge(_ text: String) -> JobFailure { JobFailure("TOO_LARGE", text, isFinal: true) }
+    static func badContent(_ text: String) -> JobFailure { JobFailure("BAD_CONTENT", text, isFinal: true) }
+
+    static let resultTooLarge = tooLarge("Expected a result of at most 2 MiB, but got more; put it into a file")
+    /// The attempt was told to stop. Whoever told it knows why.
+    static let stopped = JobFailure("STOPPED", "the attempt was stopped")
+
+    /// What the system did not do to a file.
+    static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> JobFailure {
+        let text = "cannot \(verb) \(quoted(path)): "
+        switch number {
+        case ENOENT: return JobFailure("NOT_FOUND", text + "there is no such file or folder")
+        case ENOSPC, EDQUOT: return JobFailure("DISK_FULL", text + "the disk is full")
+        case ELOOP: return notAllowed(text + "symbolic links are not followed")
+        default: return JobFailure("FILE", text + SystemText.message(number))
+        }
+    }
+}
+
+/// A text from outside, short enough for a message.
+func quoted(_ text: some StringProtocol) -> String {
+    "'\(text.prefix(200))\(text.dropFirst(200).isEmpty ? "" : "…")'"
+}

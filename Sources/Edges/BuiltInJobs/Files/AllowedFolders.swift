@@ -1,0 +1,108 @@
+import Glibc
+
+/// An open file or folder, closed with its object.
+final class Descriptor: Sendable {
+    let number: Int32
+
+    /// Takes what a call has just returned; throws if that has failed.
+    init(_ number: Int32, _ verb: String, _ path: String) throws {
+        guard number >= 0 else { throw JobFailure.file(verb, path) }
+        self.number = number
+    }
+
+    convenience init(folder path: String) throws {
+        try self.init(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), "open", path)
+    }
+
+    deinit { close(number) }
+}
+
+/// The folders that jobs may read and write. A path is walked from its folder one name at a time, with no link
+/// followed, so nothing that happens to the folder meanwhile leads out of it.
+struct AllowedFolders: Sendable {
+    private let roots: [[String]]
+
+    init(_ paths: [String]) { roots = paths.map(Self.names) }
+
+    /// By bytes: a slash with an accent behind it is another character, but the same separator.
+    static func names(in path: String) -> [String] {
+        path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
+    }
+
+    /// - Parameter isTarget: whether missing folders are made.
+    func locate(_ path: String, isTarget: Bool = false) throws -> FilePlace {
+        let given = Self.names(in: path)
+        guard !path.isEmpty, !path.utf8.contains(0), !given.contains(".."), path.utf8.count < 4_096 else {
+            throw JobFailure.notAllowed("Expected a path without '..', but got \(quoted(path))")
+        }
+        let names = path.utf8.first == UInt8(ascii: "/") ? given : (roots.first ?? []) + given
+        guard let root = roots.filter({ names.starts(with: $0) }).max(by: { $0.count < $1.count }) else {
+            throw JobFailure.notAllowed(
+                "Expected a path in a folder that this runner allows, but got \(quoted(path)); see --allow-folder"
+            )
+        }
+        let rootPath = "/" + root.joined(separator: "/")
+        let top = FilePlace(folder: try Descriptor(folder: rootPath), name: ".", path: rootPath)
+        return try top.descend(Array(names.dropFirst(root.count)), isTarget: isTarget)
+    }
+}
+
+/// A name in an open folder. Nothing need be there.
+struct FilePlace: Sendable {
+    let folder: Descriptor
+    let name: String
+    /// For results and messages.
+    let path: String
+
+    /// Nil if nothing is there.
+    var facts: stat? {
+        var facts = stat()
+        return fstatat(folder.number, name, &facts, AT_SYMLINK_NOFOLLOW) == 0 ? facts : nil
+    }
+
+    func descend(_ names: [String], isTarget: Bool) throws -> FilePlace {
+        try names.reduce(self) { place, name in
+            if isTarget, mkdirat(place.folder.number, place.name, 0o777) == 0 { fsync(place.folder.number) }
+            return place.child(name, in: try place.openFolder())
+        }
+    }
+
+    private func child(_ name: String, in folder: Descriptor) -> FilePlace {
+        FilePlace(folder: folder, name: name, path: (path == "/" ? "" : path) + "/" + name)
+    }
+
+    func openFolder() throws -> Descriptor {
+        if facts?.kind == S_IFLNK { throw JobFailure.file("open", path, ELOOP) }
+        return try Descriptor(
+            openat(folder.number, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),
+            "open",
+            path
+        )
+    }
+
+    /// What is in this folder, by name.
+    func children(limit: Int, where isWanted: (String) -> Bool = { _ in true }) throws -> [FilePlace] {
+        let own = try openFolder()
+        guard let listing = fdopendir(fcntl(own.number, F_DUPFD_CLOEXEC, 0)) else {
+            throw JobFailure.file("list", path)
+        }
+        defer { closedir(listing) }
+        var names: [String] = []
+        while let entry = readdir(listing) {
+            let name = withUnsafePointer(to: &entry.pointee.d_name) {
+                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
+            }
+            guard name != ".", name != "..", isWanted(name) else { continue }
+            guard names.count < limit else {
+                throw JobFailure.tooLarge("\(quoted(path)) has more than \(limit) entries")
+            }
+            names.append(name)
+        }
+        return names.sorted().map { child($0, in: own) }
+    }
+}
+
+extension stat {
+    /// `S_IFREG`, `S_IFDIR` and so on.
+    var kind: mode_t { st_mode & S_IFMT }
+}

@@ -1,0 +1,206 @@
+import AsyncHTTPClient
+import Foundation
+import JSON
+import NIOHTTP1
+import ProcessKit
+
+/// `thalweg:http`.
+struct HTTPJob {
+    private static let names = "url method query headers body connection accept paging saveTo"
+    /// These say where a request goes and where it ends.
+    private static let ownHeaders = ["host", "content-length", "transfer-encoding", "connection", "upgrade"]
+    private static let redirectLimit = 5
+    private static let pageBytes = 16 << 20
+    /// How long and how often a page is waited for, rather than beginning again with the first.
+    private static let patience = (wait: Duration.seconds(30), count: 5)
+
+    private let with: JobArguments
+    private let web: WebClient
+    private let folders: AllowedFolders
+    private let attempt: Attempt
+    private let start: URL
+    private let method: String
+    private let accepted: [String]
+    private var headers: HTTPHeaders
+
+    private var isRead: Bool { method == "GET" || method == "HEAD" }
+
+    init(_ value: JSONValue, _ web: WebClient, _ folders: AllowedFolders, _ attempt: Attempt) throws {
+        with = try JobArguments(value, names: Self.names)
+        (self.web, self.folders, self.attempt) = (web, folders, attempt)
+        start = try Self.address(with, attempt.connection).setting(with.pairs("query"))
+        method = try with.text("method")?.uppercased() ?? (with["body"] == nil ? "GET" : "POST")
+        guard ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(method) else {
+            throw JobFailure.invalid("Expected a method like GET or POST, but got \(quoted(method))")
+        }
+        accepted = try with.texts("accept") ?? []
+        headers = HTTPHeaders(try with.pairs("headers"))
+        for (name, value) in headers {
+            let isToken =
+                !name.isEmpty && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+            guard isToken, !Self.ownHeaders.contains(name.lowercased()), value.utf8.allSatisfy({ $0 >= 32 }) else {
+                throw JobFailure.invalid("Expected a header that a job may set, on one line, but got \(quoted(name))")
+            }
+        }
+        if let body = with["body"], !headers.contains(name: "Content-Type") {
+            let type = body.stringValue == nil ? "application/json" : "text/plain; charset=utf-8"
+            headers.add(name: "Content-Type", value: type)
+        }
+        if !headers.contains(name: "User-Agent") { headers.add(name: "User-Agent", value: "Thalweg") }
+    }
+
+    private static func address(_ with: JobArguments, _ connection: Connection?) throws -> URL {
+        var text = try connection == nil ? with.required("url") : with.text("url") ?? ""
+        if let connection {
+            guard connection.type == "http", let base = connection.settings["url"] else {
+                throw JobFailure("CONNECTION", "Expected a connection of the type 'http'", isFinal: true)
+            }
+            let path = text.prefix { $0 != "?" }
+            let segments = (path.removingPercentEncoding ?? String(path)).utf8.split { "/\\;".utf8.contains($0) }
+            guard !path.contains("://"), !segments.contains(where: { $0.elementsEqual("..".utf8) }) else {
+                throw JobFailure.invalid("Expected a path below the connection's address for 'with.url'")
+            }
+            text =
+                path.isEmpty ? base + text : "\(base.dropLast(base.hasSuffix("/") ? 1 : 0))/\(text.drop { $0 == "/" })"
+        }
+        guard let url = URL(string: text) else { throw with.mismatch("url", expected: "an address") }
+        return url
+    }
+
+    /// The status of the first answer.
+    func probe() async throws -> Int { Int(try await send(to: start, page: 1).response.status.code) }
+
+    func run() async throws -> JSONValue {
+        let paging = try with.object("paging", names: "items next parameter maxPages").map(Paging.init)
+        let draft = try with.text("saveTo").map { try FileDraft(for: folders.locate($0, isTarget: true), attempt) }
+        let (first, url) = try await fetch(paging?.first(start) ?? start, page: 1)
+        var (result, fields) = (JSONObject(), JSONObject())
+        for (name, _) in first.headers.prefix(200) where name.lowercased() != "set-cookie" {
+            fields.set(name.lowercased(), .string(first.headers[name].joined(separator: ", ")))
+        }
+        result.set("status", .count(Int(first.status.code)))
+        result.set("headers", .object(fields))
+        if let paging, first.status.code < 300 {
+            try await follow(paging, from: first, at: url, draft: draft, into: &result)
+        } else if let draft {
+            try await save(first, from: url, in: draft)
+        } else {
+            let bytes = try await WebClient.body(of: first, from: url, limit: BuiltInJobs.resultBytes)
+            let isJSON = first.headers.first(name: "Content-Type")?.lowercased().contains("json") ?? false
+            result.set(
+                "body",
+                (isJSON ? try? JSONParser.parse(bytes) : nil) ?? (bytes.isEmpty ? .null : .decoded(bytes))
+            )
+        }
+        if let draft {
+            result.set("path", .string(draft.target.path))
+            result.set("bytes", .count(try await onOwnThread { try draft.commit(overwrites: true) }))
+        }
+        return .object(result)
+    }
+
+    /// Disks are written on other threads: a slow one must not hold up the leases of all jobs.
+    private func save(_ response: HTTPClientResponse, from url: URL, in draft: FileDraft) async throws {
+        var waiting: [UInt8] = []
+        try await WebClient.read(response, from: url) { piece in
+            waiting += piece
+            guard waiting.count >= 1 << 20 else { return }
+            let bytes = exchange(&waiting, with: [])
+            try await onOwnThread { try draft.write(bytes) }
+        }
+        try await onOwnThread { [waiting] in try draft.write(waiting) }
+    }
+
+    private func follow(
+        _ paging: Paging,
+        from first: HTTPClientResponse,
+        at firstURL: URL,
+        draft: FileDraft?,
+        into result: inout JSONObject
+    ) async throws {
+        var (response, url, page) = (first, firstURL, 1)
+        var (all, count, size) = ([JSONValue](), 0, 0)
+        while true {
+            let bytes = try await WebClient.body(of: response, from: url, limit: Self.pageBytes)
+            let (items, next) = try paging.read(bytes, headers: response.headers, at: url, page: page)
+            let lines: [UInt8] = items.flatMap { $0.serialized() + [10] }
+            (count, size) = (count + items.count, size + lines.count)
+            if let draft { try await onOwnThread { try draft.write(lines) } } else { all += items }
+            guard draft != nil || size <= BuiltInJobs.resultBytes else { throw JobFailure.resultTooLarge }
+            guard let next else { break }
+            guard page < paging.limit else {
+                throw JobFailure.tooLarge("there are more than \(page) pages; see 'maxPages'")
+            }
+            attempt.progress("page \(page), \(count) items")
+            page += 1
+            (response, url) = try await fetch(next, page: page)
+        }
+        if draft == nil { result.set("body", .array(all)) }
+        result.set("pages", .count(page))
+        result.set("count", .count(count))
+    }
+
+    /// An answer that the job accepts.
+    private func fetch(_ url: URL, page: Int) async throws -> (response: HTTPClientResponse, url: URL) {
+        var waits = 0
+        while true {
+            let (response, url) = try await send(to: url, page: page)
+            let status = response.status.code
+            if (200..<300).contains(status) || page == 1 && accepted.contains(String(status)) { return (response, url) }
+            if page > 1, let wait = response.retryAfter, wait <= Self.patience.wait, waits < Self.patience.count {
+                waits += 1
+                try await Task.sleep(for: wait)
+                continue
+            }
+            let body = (try? await WebClient.body(of: response, from: url, limit: 64 << 10)) ?? []
+            let said = attempt.secrets.masked(String(decoding: body, as: UTF8.self)).prefix(500)
+            let text = "\(method) \(url.shown) was answered with \(status)" + (said.isEmpty ? "" : ": \(said)")
+            throw response.failure("HTTP_\(status)", text)
+        }
+    }
+
+    /// The answer behind all redirects.
+    private func send(to first: URL, page: Int) async throws -> (response: HTTPClientResponse, url: URL) {
+        var (url, redirects, isRenewed) = (first, 0, false)
+        while true {
+            let isHome = url.origin == start.origin
+            var fields = isHome ? headers : ["User-Agent": "Thalweg"]
+            if !isRead, !fields.contains(name: "Idempotency-Key") {
+                fields.add(name: "Idempotency-Key", value: attempt.idempotencyKey + (page > 1 ? "/\(page)" : ""))
+            }
+            if isHome, let connection = attempt.connection,
+                let (name, value) = try await web.login(connection, isRenewed: isRenewed, attempt)
+            {
+                fields.replaceOrAdd(name: name, value: value)
+            }
+            let response = try await web.send(method, url, fields, body: with["body"]?.contentBytes, attempt)
+            let status = response.status.code
+            if page == 1 || status >= 300 { attempt.note("\(method) \(url.shown): \(status)") }
+            if status == 401, isHome, attempt.connection?.settings["auth"] == "oauth2", !isRenewed {
+                isRenewed = true
+            } else if [301, 302, 303, 307, 308].contains(status), isRead, redirects < Self.redirectLimit,
+                let next = response.headers.first(name: "Location").flatMap({ URL(string: $0, relativeTo: url) })
+            {
+                (url, redirects) = (next.absoluteURL, redirects + 1)
+            } else {
+                return (response, url)
+            }
+        }
+    }
+}
+
+extension URL {
+    /// For logs: without the query, where keys often stand.
+    fileprivate var shown: String { String(absoluteString.prefix { $0 != "?" }) }
+
+    /// With these parameters in place of those of the same names.
+    func setting(_ parameters: [(name: String, value: String)]) -> URL {
+        guard !parameters.isEmpty, var parts = URLComponents(url: self, resolvingAgainstBaseURL: true) else {
+            return self
+        }
+        let added = parameters.map { URLQueryItem(name: $0.name.percentEncoded, value: $0.value.percentEncoded) }
+        let kept = (parts.percentEncodedQueryItems ?? []).filter { old in !added.contains { $0.name == old.name } }
+        parts.percentEncodedQueryItems = kept + added
+        return parts.url ?? self
+    }
+}

@@ -1,0 +1,63 @@
+import Foundation
+import JSON
+import NIOHTTP1
+
+/// How one page of an answer leads to the next.
+struct Paging {
+    let limit: Int
+    private let items: String
+    private let next: String?
+    private let parameter: String?
+
+    init(_ with: JobArguments) throws {
+        limit = try with.integer("maxPages", in: 1...1_000_000) ?? 1_000
+        (items, next, parameter) = (try with.text("items") ?? "", try with.text("next"), try with.text("parameter"))
+    }
+
+    func first(_ url: URL) -> URL {
+        guard let parameter, next == nil else { return url }
+        return url.setting([(parameter, "1")])
+    }
+
+    /// - Returns: no address behind the last page.
+    func read(_ bytes: [UInt8], headers: HTTPHeaders, at url: URL, page: Int) throws -> ([JSONValue], next: URL?) {
+        guard let body = try? JSONParser.parse(bytes), let list = Self.value(at: items, in: body)?.arrayValue else {
+            throw JobFailure(
+                "BAD_ANSWER",
+                "Expected JSON with a list at \(quoted(items)) on page \(page)",
+                isFinal: true
+            )
+        }
+        let pointer =
+            if let next {
+                Self.value(at: next, in: body)?.scalarText
+            } else if parameter != nil {
+                list.isEmpty ? nil : String(page + 1)
+            } else {
+                Self.nextLink(in: headers["Link"].joined(separator: ","))
+            }
+        guard let pointer, !pointer.isEmpty else { return (list, nil) }
+        if let parameter { return (list, url.setting([(parameter, pointer)])) }
+        guard let address = URL(string: pointer, relativeTo: url) else {
+            throw JobFailure("BAD_ANSWER", "Expected the address of the page after page \(page)", isFinal: true)
+        }
+        return (list, address.absoluteURL)
+    }
+
+    private static func value(at path: String, in body: JSONValue) -> JSONValue? {
+        path.split(separator: ".").reduce(body as JSONValue?) { $0?.objectValue?[String($1)] }
+    }
+
+    /// RFC 8288: `<address>; rel="prev", <address>; rel="next"`.
+    private static func nextLink(in field: String) -> String? {
+        for link in field.split(separator: "<") {
+            let parts = link.split(separator: ">", maxSplits: 1)
+            guard parts.count == 2 else { continue }
+            for parameter in parts[1].lowercased().split(separator: ";") {
+                let words = parameter.split { " =\",".contains($0) }
+                if words.first == "rel", words.contains("next") { return String(parts[0]) }
+            }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,207 @@
+import AsyncHTTPClient
+import Foundation
+import JSON
+import NIOCore
+import NIOHTTP1
+import Synchronization
+
+/// The hosts that jobs may send requests to. They go by name: what a name stands for is up to its owner.
+struct AllowedHosts: Sendable {
+    private let patterns: [String]
+
+    init(_ patterns: [String]) { self.patterns = patterns.map { $0.lowercased() } }
+
+    func check(_ url: URL) throws {
+        guard let origin = url.origin, url.user == nil else {
+            throw JobFailure.invalid("Expected an address like https://api.example.com/orders, without a login")
+        }
+        let names = [origin.host, "\(origin.host):\(origin.port)"]
+        let isAllowed = patterns.contains { pattern in
+            pattern == "*"
+                || names.contains { pattern.hasPrefix("*.") ? $0.hasSuffix(pattern.dropFirst()) : $0 == pattern }
+        }
+        guard isAllowed else {
+            throw JobFailure.notAllowed("Expected an allowed host, but got \(quoted(names[1])); see --allow-host")
+        }
+    }
+}
+
+extension URL {
+    struct Origin: Equatable {
+        let isSecure: Bool
+        let host: String
+        let port: Int
+    }
+
+    /// Nil unless it is an address of HTTP with a plain host.
+    var origin: Origin? {
+        guard let scheme = scheme?.lowercased(), ["http", "https"].contains(scheme),
+            let host = host(percentEncoded: true)?.lowercased(), !host.isEmpty,
+            host.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:".contains($0)) })
+        else { return nil }
+        let isSecure = scheme == "https"
+        return Origin(
+            isSecure: isSecure,
+            host: host.contains(":") ? "[\(host)]" : host,
+            port: port ?? (isSecure ? 443 : 80)
+        )
+    }
+}
+
+/// Sends the requests of jobs, and keeps their OAuth2 tokens.
+final class WebClient: Sendable {
+    private static let tokenLimit = 1_000
+
+    static var configuration: HTTPClient.Configuration {
+        var configuration = HTTPClient.Configuration()
+        configuration.redirectConfiguration = .disallow
+        configuration.timeout.connect = .seconds(10)
+        configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
+        return configuration
+    }
+
+    private let client: HTTPClient
+    private let hosts: AllowedHosts
+    /// By all that a connection says, so only who has the same secret gets the same token.
+    private let tokens = Mutex<[Connection: (token: String, end: Int64)]>([:])
+
+    init(_ client: HTTPClient, hosts: AllowedHosts) {
+        self.client = client
+        self.hosts = hosts
+    }
+
+    /// Sends one request. The attempt's time-out ends it, by cancelling the task.
+    func send(_ method: String, _ url: URL, _ headers: HTTPHeaders, body: [UInt8]?, _ attempt: Attempt) async throws
+        -> HTTPClientResponse
+    {
+        try hosts.check(url)
+        try attempt.check()
+        var request = HTTPClientRequest(url: url.absoluteString)
+        (request.method, request.headers) = (HTTPMethod(rawValue: method), headers)
+        request.body = body.map { .bytes(ByteBuffer(bytes: $0)) }
+        do {
+            return try await client.execute(request, deadline: .distantFuture)
+        } catch {
+            throw Self.failure(error, url)
+        }
+    }
+
+    /// Hands over the body piece by piece.
+    static func read(_ response: HTTPClientResponse, from url: URL, _ take: ([UInt8]) async throws -> Void) async throws
+    {
+        do {
+            for try await buffer in response.body { try await take(Array(buffer.readableBytesView)) }
+        } catch {
+            throw error as? JobFailure ?? failure(error, url)
+        }
+    }
+
+    static func body(of response: HTTPClientResponse, from url: URL, limit: Int) async throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        try await read(response, from: url) { piece in
+            bytes += piece
+            guard bytes.count <= limit else {
+                throw JobFailure.tooLarge(
+                    "Expected an answer of at most \(limit >> 20) MiB, but got more; use 'saveTo'"
+                )
+            }
+        }
+        return bytes
+    }
+
+    private static func failure(_ error: any Error, _ url: URL) -> JobFailure {
+        JobFailure("NETWORK", "no answer from \(url.origin?.host ?? ""): \("\(error)".prefix(500))")
+    }
+
+    // MARK: Logins
+
+    /// The header field that logs in; nil for a connection without a login.
+    ///
+    /// - Parameter isRenewed: whether the last token was refused.
+    func login(_ connection: Connection, isRenewed: Bool, _ attempt: Attempt) async throws -> (String, String)? {
+        let token = connection.secrets["token"] ?? ""
+        switch connection.settings["auth"] {
+        case "basic":
+            return Self.basic(connection.settings["user"] ?? "", connection.secrets["password"] ?? "", attempt)
+        case "bearer": return ("Authorization", "Bearer \(token)")
+        case "header": return (connection.settings["header"] ?? "", token)
+        case "oauth2":
+            let known = tokens.withLock { $0[connection] }.flatMap {
+                isRenewed || $0.end <= Attempt.now ? nil : $0.token
+            }
+            let token = if let known { known } else { try await fetchToken(connection, attempt) }
+            attempt.hide(token)
+            return ("Authorization", "Bearer \(token)")
+        default: return nil
+        }
+    }
+
+    private static func basic(_ user: String, _ password: String, _ attempt: Attempt) -> (String, String) {
+        let credentials = Data("\(user):\(password)".utf8).base64EncodedString()
+        attempt.hide(credentials)
+        return ("Authorization", "Basic \(credentials)")
+    }
+
+    /// The client credentials grant of RFC 6749, section 4.4.
+    private func fetchToken(_ connection: Connection, _ attempt: Attempt) async throws -> String {
+        guard let url = URL(string: connection.settings["tokenUrl"] ?? "") else {
+            throw JobFailure("CONNECTION", "Expected an address for the connection's 'tokenUrl'", isFinal: true)
+        }
+        let (id, secret) = (connection.settings["clientId"] ?? "", connection.secrets["clientSecret"] ?? "")
+        let headers = HTTPHeaders([
+            Self.basic(id.percentEncoded, secret.percentEncoded, attempt),
+            ("Content-Type", "application/x-www-form-urlencoded"), ("Accept", "application/json"),
+        ])
+        let scope = connection.settings["scope"].map { "&scope=\($0.percentEncoded)" } ?? ""
+        let asked = Attempt.now
+        let response = try await send(
+            "POST",
+            url,
+            headers,
+            body: Array("grant_type=client_credentials\(scope)".utf8),
+            attempt
+        )
+        let answer = (try? JSONParser.parse(await Self.body(of: response, from: url, limit: 1 << 20)))?.objectValue
+        guard response.status == .ok, let token = answer?["access_token"]?.stringValue else {
+            let reason = answer?["error"]?.stringValue.map { " (\(quoted(attempt.secrets.masked($0))))" } ?? ""
+            let text = "Expected a token from \(url.origin?.host ?? ""), but got \(response.status.code)\(reason)"
+            throw response.failure("LOGIN", text)
+        }
+        let seconds = min(max(answer?["expires_in"]?.scalarText.flatMap { Int64($0) } ?? 300, 0), 86_400)
+        tokens.withLock { tokens in
+            if tokens.count >= Self.tokenLimit { tokens.removeAll() }
+            tokens[connection] = (token, asked + seconds * 900)
+        }
+        return token
+    }
+}
+
+extension HTTPClientResponse {
+    /// What `Retry-After` asks for, in seconds or as a date; at most a day.
+    var retryAfter: Duration? {
+        guard let text = headers.first(name: "Retry-After") else { return nil }
+        var seconds = Int(text)
+        if seconds == nil {
+            let format = Date.ParseStrategy(
+                format: """
+                    \(day: .twoDigits) \(month: .abbreviated) \(year: .defaultDigits) \
+                    \(hour: .twoDigits(clock: .twentyFourHour, hourCycle: .zeroBased)):\(minute: .twoDigits):\
+                    \(second: .twoDigits)
+                    """,
+                locale: Locale(identifier: "en_US_POSIX"),
+                timeZone: .gmt
+            )
+            // Without "Sun, " and " GMT".
+            seconds = (try? format.parse(String(text.dropFirst(5).prefix(20)))).map { Int($0.timeIntervalSinceNow) + 1 }
+        }
+        return seconds.map { .seconds(min(max($0, 0), 86_400)) }
+    }
+
+    /// The failure that this status is.
+    func failure(_ code: String, _ text: String) -> JobFailure {
+        var failure = JobFailure(code, text, isFinal: status.code < 500 && ![408, 425, 429].contains(status.code))
+        failure.backoff = retryAfter ?? .zero
+        return failure
+    }
+}

@@ -1,0 +1,185 @@
+import CJobs
+import Glibc
+import JSON
+import ProcessKit
+
+/// `thalweg:shell`.
+struct ShellJob {
+    private static let names = "command script arguments input env directory output exitCodes limits connection"
+    private static let textBytes = 64 << 10
+    private static let errorBytes = 2_000
+
+    private var program: KeptProgram
+    /// Nil for a folder of its own.
+    private let directory: Descriptor?
+    private let variables: [(name: String, value: String)]
+    private let format: String
+    private let meanings: [String: String]
+
+    init(_ value: JSONValue, _ commands: AllowedCommands, _ folders: AllowedFolders) throws {
+        let with = try JobArguments(value, names: Self.names)
+        let script = try with.text("script").map { [AllowedCommands.shell, "-c", $0, "sh"] }
+        let command = try with.texts("command")
+        guard let words = script ?? command, script == nil || command == nil, words.first?.isEmpty == false else {
+            throw JobFailure.invalid("Expected either a list for 'with.command' or a text for 'with.script'")
+        }
+        let arguments = words + (try with.texts("arguments") ?? [])
+        variables = try with.pairs("env")
+        guard !(arguments + variables.map(\.value)).contains(where: { $0.utf8.contains(0) }) else {
+            throw JobFailure.invalid("Expected no NUL character in the command and its environment")
+        }
+        let path = try commands.path(of: words[0])
+        for variable in variables { try Self.check(variable.name, commands) }
+        program = KeptProgram(
+            path: path,
+            arguments: arguments,
+            environment: [],
+            input: with["input"]?.contentBytes ?? []
+        )
+        program.limits = try Self.limits(with)
+        format = try with.word("output", of: "text", "lines", "json", "none")
+        meanings = try Self.meanings(with)
+        directory = try with.text("directory").map { path in
+            do {
+                return try commands.allowsAll && path.hasPrefix("/")
+                    ? Descriptor(folder: path) : folders.locate(path).openFolder()
+            } catch let failure as JobFailure where !failure.isFinal {
+                throw JobFailure("NOT_STARTED", failure.text)
+            }
+        }
+    }
+
+    /// Variables like `LD_PRELOAD` make an allowed program run any other, and no list of them is ever complete.
+    private static func check(_ name: String, _ commands: AllowedCommands) throws {
+        guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }) else {
+            throw JobFailure.invalid(
+                "Expected letters, digits and '_' for names in 'with.env', but got \(quoted(name))"
+            )
+        }
+        guard commands.allowsAll || name.hasPrefix("JOB_") else {
+            throw JobFailure.notAllowed("Expected names that begin with JOB_ in 'with.env', but got \(quoted(name))")
+        }
+    }
+
+    private static func limits(_ with: JobArguments) throws -> cjobs_program {
+        let given = try with.object("limits", names: "memoryMegabytes cpuSeconds fileMegabytes openFiles")
+        func limit(_ name: String) throws -> UInt64 { UInt64(try given?.integer(name, in: 1...1 << 30) ?? 0) }
+        var limits = cjobs_program()
+        (limits.memory_bytes, limits.file_bytes) = (
+            try limit("memoryMegabytes") << 20, try limit("fileMegabytes") << 20
+        )
+        (limits.cpu_seconds, limits.open_files) = (try limit("cpuSeconds"), try limit("openFiles"))
+        return limits
+    }
+
+    private static func meanings(_ with: JobArguments) throws -> [String: String] {
+        var meanings = ["0": "ok"]
+        guard let codes = try with.object("exitCodes", names: nil) else { return meanings }
+        for member in codes.members {
+            guard let code = UInt8(member.key) else {
+                throw JobFailure.invalid(
+                    "Expected codes from 0 to 255 in 'with.exitCodes', but got \(quoted(member.key))"
+                )
+            }
+            meanings[String(code)] = try codes.word(member.key, of: "ok", "warn", "skip", "retry", "fail")
+        }
+        return meanings
+    }
+
+    func run(_ attempt: Attempt) throws -> JSONValue {
+        try attempt.check()
+        guard let home = try? Files.makeTemporaryFolder() else {
+            throw JobFailure("NOT_STARTED", "cannot make a temporary folder: \(SystemText.message(errno))")
+        }
+        defer { if rmdir(home) != 0 { Files.removeTree(home) } }
+        var program = program
+        program.environment = environment(home: home, attempt)
+        var capture = Capture(attempt, limit: format == "text" ? Self.textBytes : BuiltInJobs.resultBytes)
+        defer { capture.finish() }
+        let (ending, leftovers) = try program.run(in: directory ?? Descriptor(folder: home), attempt) {
+            capture.receive($1, from: $0)
+        }
+        capture.finish()
+        if leftovers > 0, !attempt.isStopped { attempt.note("Processes that the program left behind were killed.") }
+        let errors = String(decoding: capture.errors, as: UTF8.self).split(whereSeparator: \.isNewline).suffix(10)
+        let details = errors.isEmpty ? "" : ": " + errors.joined(separator: "\n")
+        switch ending {
+        case .signaled(let number): throw JobFailure("SIGNAL_\(number)", "the program was killed\(details)")
+        case .exited(let code):
+            let meaning = meanings[String(code)] ?? "retry"
+            guard meaning != "retry", meaning != "fail" else {
+                throw JobFailure(
+                    "EXIT_\(code)",
+                    "the program ended with \(ending)\(details)",
+                    isFinal: meaning == "fail"
+                )
+            }
+            return JSONValue(members: [
+                "exitCode": .int(Int64(code)), "status": .string(meaning), "output": try output(capture),
+                "isOutputCut": .bool(capture.isCut && format == "text"),
+            ])
+        }
+    }
+
+    private func environment(home: String, _ attempt: Attempt) -> [String] {
+        var all = ["PATH": AllowedCommands.searchPath, "HOME": home, "LANG": "C.UTF-8"]
+        for (name, value) in variables + attempt.environment { all[name] = value }
+        (all["THALWEG_IDEMPOTENCY_KEY"], all["THALWEG_ATTEMPT"]) = (attempt.idempotencyKey, String(attempt.number))
+        for texts in attempt.connection.map({ [$0.settings, $0.secrets] }) ?? [] {
+            for (name, value) in texts { all["CONNECTION_\(name.uppercased())"] = value }
+        }
+        return all.map { "\($0.key)=\($0.value)" }.sorted()
+    }
+
+    private func output(_ capture: Capture) throws -> JSONValue {
+        let bytes = capture.output
+        if format == "none" { return .null }
+        if format == "text" { return .decoded(bytes.dropLast(bytes.last == 10 ? 1 : 0)) }
+        if capture.isCut { throw JobFailure.resultTooLarge }
+        if format == "lines" { return .lines(bytes) }
+        do {
+            return try JSONParser.parse(bytes)
+        } catch {
+            throw JobFailure("BAD_OUTPUT", "Expected JSON on standard output: \(error)")
+        }
+    }
+
+    /// What a program writes: masked first, so that no cut can leave half a secret.
+    private struct Capture {
+        private let attempt: Attempt
+        private let limit: Int
+        private var masks: [SecretMask]
+        private var progress: [UInt8] = []
+        private(set) var output: [UInt8] = []
+        private(set) var isCut = false
+        /// Their end.
+        private(set) var errors: [UInt8] = []
+
+        init(_ attempt: Attempt, limit: Int) {
+            self.attempt = attempt
+            self.limit = limit
+            masks = KeptProgram.Outlet.allCases.map { _ in attempt.secrets }
+        }
+
+        mutating func receive(_ chunk: [UInt8], from outlet: KeptProgram.Outlet, isLast: Bool = false) {
+            let bytes = masks[outlet.rawValue - 1].pass(chunk, isLast: isLast)
+            switch outlet {
+            case .output:
+                attempt.write(bytes, to: .output)
+                isCut = isCut || output.count + bytes.count > limit
+                output += bytes.prefix(limit - output.count)
+            case .errors:
+                attempt.write(bytes, to: .errors)
+                errors = Array((errors + bytes.suffix(ShellJob.errorBytes)).suffix(ShellJob.errorBytes))
+            case .progress:
+                let lines = (progress + bytes).suffix(1_024).split(separator: 10, omittingEmptySubsequences: false)
+                progress = Array(lines.last ?? [])
+                if let line = lines.dropLast().last { attempt.progress(String(decoding: line, as: UTF8.self)) }
+            }
+        }
+
+        mutating func finish() {
+            for outlet in KeptProgram.Outlet.allCases { receive([], from: outlet, isLast: true) }
+        }
+    }
+}

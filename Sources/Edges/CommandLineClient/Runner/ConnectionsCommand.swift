@@ -1,0 +1,182 @@
+import ArgumentParser
+import JSON
+
+/// `connections`: how built-in jobs reach other systems.
+struct ConnectionsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "connections",
+        abstract: "Keep the addresses and secrets that built-in jobs use.",
+        discussion: "A job names a connection and gets it while it runs. Nobody is shown a secret again.",
+        subcommands: [List.self, Set.self, Test.self, Delete.self],
+        defaultSubcommand: List.self
+    )
+
+    private static func request(
+        _ method: APIRequest.Method,
+        _ name: String,
+        _ action: String = "",
+        body: JSONFields? = nil,
+        in session: Session
+    ) -> APIRequest {
+        let query = session.connection.tenant.map { "?tenantId=" + $0.utf8.map(APIRequest.encoded).joined() } ?? ""
+        return APIRequest(
+            method: method,
+            root: APIRequest.ownRoot,
+            path: "/connections/" + name.utf8.map(APIRequest.encoded).joined() + action + query,
+            body: body.map { .json($0.value) } ?? .none,
+            subject: "connection \(name)"
+        )
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List connections, and the jobs that have used them.")
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let root = APIRequest.ownRoot
+            let search = SearchRequest(
+                collection: "/connections",
+                subject: "connections",
+                sortField: "name",
+                root: root
+            )
+            let format = ListFormat(
+                emptyText: "no connections; make one with: thalweg connections set",
+                columns: [
+                    .key("NAME"), .text("TENANT").dropped(1), .text("TYPE").dropped(2), .text("ADDRESS"),
+                    .text("SECRETS"),
+                    .time("LAST USED"), .message("USED BY"),
+                ],
+                cells: { item in
+                    func list(_ name: String) -> String {
+                        (item.member(name)?.arrayValue ?? []).compactMap(\.stringValue).joined(separator: ", ")
+                    }
+                    return [
+                        item.text("name"), item.text("tenantId"), item.text("type"),
+                        item.member("settings")?.text("url") ?? "", list("secretNames"),
+                        TerminalText.timestamp(item.text("lastUsedAt")), list("usedBy"),
+                    ]
+                }
+            )
+            try await self.common.perform { try await $0.list(search, options: self.list, format: format) }
+        }
+    }
+
+    struct Set: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a connection, or replace all of it.",
+            discussion: """
+                One of type http has the setting url, and auth: none, basic (user; secret password), bearer (secret \
+                token), header (header; secret token) or oauth2 (tokenUrl, clientId, scope; secret clientSecret). One \
+                of type plain has any settings and secrets, for shell jobs.
+
+                Examples:
+                  thalweg connections set shop --setting url=https://shop.example.com/api --setting auth=bearer \
+                --secret token
+                  thalweg connections set books --type plain --setting user=batch --secret password --process bookings
+                """
+        )
+
+        @Argument(help: "The name by which jobs know it.")
+        var name: String
+
+        @Option(help: "http or plain.")
+        var type = "http"
+
+        @Option(help: ArgumentHelp("What is no secret; repeatable.", valueName: "name=value"))
+        var setting: [String] = []
+
+        @Option(
+            help: ArgumentHelp(
+                "A secret that is asked for, or read as a line of standard input; repeatable.",
+                valueName: "name"
+            )
+        )
+        var secret: [String] = []
+
+        @Option(help: ArgumentHelp("A secret that is all of a file; repeatable.", valueName: "name=file"))
+        var secretFile: [String] = []
+
+        @Option(
+            help: ArgumentHelp("A process that may use it; repeatable. Default: all of the tenant.", valueName: "id")
+        )
+        var process: [String] = []
+
+        @OptionGroup var common: CommonOptions
+
+        func validate() throws {
+            guard (self.setting + self.secretFile).allSatisfy({ $0.contains("=") }) else {
+                throw ValidationError("Expected NAME=VALUE with --setting, and NAME=FILE with --secret-file")
+            }
+            guard !self.secret.contains(where: { $0.contains("=") }) else {
+                throw ValidationError("Expected only a name with --secret: every user of a machine can see arguments")
+            }
+        }
+
+        private static func split(_ pair: String) -> (name: String, value: String) {
+            (String(pair.prefix { $0 != "=" }), String(pair.drop { $0 != "=" }.dropFirst()))
+        }
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var (body, settings, secrets) = (JSONFields(texts: ["type": self.type]), JSONFields(), JSONFields())
+                for (name, value) in self.setting.map(Self.split) { settings[name] = .string(value) }
+                for name in self.secret {
+                    secrets[name] = .string(try PasswordPrompt.secret("\(name): ", noun: "secret"))
+                }
+                for (name, file) in self.secretFile.map(Self.split) {
+                    secrets[name] = .string(
+                        String(decoding: try FileContents.read(file, limit: 8 << 10), as: UTF8.self)
+                    )
+                }
+                (body["settings"], body["secrets"]) = (settings.value, secrets.value)
+                body["processes"] = .array(self.process.map { .string($0) })
+                let request = ConnectionsCommand.request(.put, self.name, body: body, in: session)
+                try await session.change(request, saying: "connection \(self.name) saved")
+            }
+        }
+    }
+
+    struct Test: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Have the node decrypt a connection, log in, and get its url or its testPath."
+        )
+
+        @Argument(help: "The connection's name.")
+        var name: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let answer = try await session.connection.send(
+                    ConnectionsCommand.request(.post, self.name, "/test", in: session)
+                )
+                guard answer.member("works")?.boolValue == true else {
+                    throw ClientFailure.refused("connection \(self.name) does not work: \(answer.text("detail"))")
+                }
+                try session.show(answer) {
+                    [TerminalText.sanitized("connection \(self.name) works: \(answer.text("detail"))")]
+                }
+            }
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Remove a connection; jobs that name it will fail.")
+
+        @Argument(help: "The connection's name.")
+        var name: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let request = ConnectionsCommand.request(.delete, self.name, in: session)
+                try await session.change(request, saying: "connection \(self.name) removed")
+            }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+import BuiltInJobs
+import JSON
+import ProcessKit
+
+/// One attempt at a built-in job: does the work while it keeps the lease, watches the time and sends the log.
+struct LeasedWork: JobWork {
+    private enum Ending: Sendable {
+        case outcome(JobOutcome)
+        case failure(JobFailure)
+    }
+
+    private static let standardTimeout = Duration.seconds(3_600)
+    private static let logInterval = Duration.milliseconds(250)
+    private static let watchInterval: Int64 = 100
+
+    let kind: String
+    let connection: ServerConnection
+    let jobs: BuiltInJobs
+    let lease: Duration
+    /// Set when the runner does not wait for its jobs any longer.
+    let isEnding: Latch
+
+    func outcome(of job: ActivatedJob) async -> JobOutcome {
+        let attempt = Attempt(
+            jobKey: job.key,
+            number: job.leaseToken?.split(separator: "-").last.flatMap { Int($0) } ?? 1,
+            idempotencyKey: "\(job.processInstanceKey)/\(job.elementInstanceKey)",
+            environment: job.environment,
+            leaseEnd: self.leaseEnd(askedAt: job.askedAt)
+        )
+        let outcome: JobOutcome
+        switch await self.ending(of: job, attempt) {
+        case .outcome(let own):
+            outcome = own
+            // A lock that is waited for would say so every second.
+            if case .released(.zero, let reason) = own { attempt.note("The attempt was stopped: \(reason).") }
+        case .failure(let failure):
+            attempt.note(failure.description)
+            outcome = .failed(
+                retries: failure.isFinal ? 0 : max(0, job.retries - 1),
+                message: TerminalText.sanitizedLines(attempt.secrets.masked(failure.description)),
+                backoff: failure.backoff
+            )
+        }
+        // Before the report, so that whoever sees the job end can read all of its log.
+        if await !self.sendLog(of: job, attempt, isLast: true) {
+            _ = await self.sendLog(of: job, attempt, isLast: true)
+        }
+        return outcome
+    }
+
+    func failure(of job: ActivatedJob, refusedBecause reason: String) -> JobOutcome {
+        .failed(retries: 0, message: "REFUSED: \(reason)", backoff: .zero)
+    }
+
+    /// The last tenth of a lease is left for clocks that run at different speeds, and for killing.
+    private func leaseEnd(askedAt: Int64) -> Int64 { askedAt + Int64(self.lease.wholeMilliseconds) * 9 / 10 }
+
+    /// Whatever comes first. It returns only when the work has stopped.
+    private func ending(of job: ActivatedJob, _ attempt: Attempt) async -> Ending {
+        var timeout = Self.standardTimeout
+        if let header = job.customHeaders.member("timeout")?.stringValue {
+            guard let given = DurationArgument(parsing: header) else {
+                return .failure(.invalid("\(DurationArgument.expectation) in the header 'timeout'"))
+            }
+            timeout = given.duration
+        }
+        return await withTaskGroup(of: Ending?.self) { [timeout] group in
+            group.addTask { await self.perform(job, attempt, timeout: timeout) }
+            group.addTask { await self.watch(attempt, timeout: timeout) }
+            group.addTask { await self.keepLease(of: job, attempt) }
+            group.addTask {
+                while (try? await Task.sleep(for: Self.logInterval)) != nil {
+                    _ = await self.sendLog(of: job, attempt, isLast: false)
+                }
+                return nil
+            }
+            let first = await group.next() ?? nil
+            attempt.stop()
+            group.cancelAll()
+            return first ?? Self.released("the runner was ended")
+        }
+    }
+
+    private static func released(_ reason: String) -> Ending { .outcome(.released(after: .zero, reason: reason)) }
+
+    private static let leaseOver = released("its lease could not be extended in time")
+
+    private func perform(_ job: ActivatedJob, _ attempt: Attempt, timeout: Duration) async -> Ending {
+        let with = job.variables.member("with") ?? .null
+        let cluster = ClusterJobs(connection: self.connection, job: job, attempt: attempt)
+        do {
+            try attempt.check()
+            let result: JSONValue
+            switch self.kind {
+            case "message": result = try await cluster.publish(with)
+            case "start": result = try await cluster.start(with)
+            case "alarm": result = try await cluster.alarm(with)
+            case "lock":
+                guard let lock = try await cluster.lock(with, timeout: timeout) else {
+                    return .outcome(.released(after: .seconds(1), reason: "the lock is taken"))
+                }
+                result = lock
+            default:
+                if ["shell", "http"].contains(self.kind), with.member("connection") != nil {
+                    attempt.use(try await cluster.namedConnection())
+                }
+                result = try await self.jobs.perform(self.kind, with: with, attempt)
+            }
+            return .outcome(.completed(variables: JSONValue(members: ["result": result])))
+        } catch {
+            // Work that fails for lack of a lease has not failed.
+            guard Attempt.now < attempt.leaseEnd else { return Self.leaseOver }
+            return .failure(error as? JobFailure ?? JobFailure("FAILED", "\(error)"))
+        }
+    }
+
+    /// Needs no answer from anybody, so it is in time when the cluster is silent.
+    private func watch(_ attempt: Attempt, timeout: Duration) async -> Ending? {
+        let end = Attempt.now + Int64(timeout.wholeMilliseconds)
+        while !self.isEnding.value {
+            let (now, leaseEnd) = (Attempt.now, attempt.leaseEnd)
+            if now >= leaseEnd { return Self.leaseOver }
+            if now >= end {
+                let limit = DurationArgument(milliseconds: Int64(timeout.wholeMilliseconds))
+                return .failure(JobFailure("TIMEOUT", "the attempt took longer than \(limit)"))
+            }
+            let wait = min(Self.watchInterval, min(end, leaseEnd) - now)
+            guard (try? await Task.sleep(for: .milliseconds(wait))) != nil else { return nil }
+        }
+        return nil
+    }
+
+    /// Returns when the cluster refuses to extend it.
+    private func keepLease(of job: ActivatedJob, _ attempt: Attempt) async -> Ending? {
+        var request = APIRequest.setTimeout(self.lease, of: job)
+        request.timeout = self.lease / 4
+        while true {
+            let left = Duration.milliseconds(attempt.leaseEnd - Attempt.now)
+            let wait = max(.milliseconds(20), min(self.lease / 6, left / 5))
+            guard (try? await Task.sleep(for: wait)) != nil else { return nil }
+            let askedAt = Attempt.now
+            switch (try? await self.connection.exchange(request))?.status ?? 0 {
+            case 200..<300: attempt.extendLease(to: self.leaseEnd(askedAt: askedAt))
+            // Nobody else will get it, so its program may take its time to clean up.
+            case 404: return Self.released("the job was canceled")
+            case 409:
+                attempt.endLease()
+                return Self.released("the job was handed out again, or its instance was suspended")
+            default: break
+            }
+        }
+    }
+
+    /// - Returns: false if some of it has to be sent again.
+    private func sendLog(of job: ActivatedJob, _ attempt: Attempt, isLast: Bool) async -> Bool {
+        while case let entries = attempt.unsentLog(isLast: isLast), !entries.isEmpty {
+            var body = JSONFields()
+            body["entries"] = .array(
+                entries.map { entry in
+                    JSONValue(members: [
+                        "sequence": .integer(entry.sequence), "stream": .string(entry.stream.rawValue),
+                        "text": .string(entry.text),
+                    ])
+                }
+            )
+            var request = APIRequest.holding(job, "log", body)
+            request.timeout = self.lease / 4
+            guard let status = (try? await self.connection.exchange(request))?.status, status < 500, status != 429
+            else { return false }
+            attempt.forget(entries)
+        }
+        return true
+    }
+}

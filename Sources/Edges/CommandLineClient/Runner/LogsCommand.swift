@@ -1,0 +1,136 @@
+import ArgumentParser
+import JSON
+
+/// `logs`: what built-in jobs have written.
+struct LogsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "logs",
+        abstract: "Show, follow or search the logs of built-in jobs.",
+        discussion: """
+            Any node has them. Of each attempt the first MiB and the last lines are kept. A line "== ..." says which \
+            job and attempt the lines below it are from; what the runner itself says begins with "--".
+
+            Examples:
+              thalweg logs 2251799813685260
+              thalweg logs 2251799813685260 --follow
+              thalweg logs --process nightly-prices --grep "permission denied"
+
+            With --json each piece of a log is one line of JSON.
+            """
+    )
+
+    private static let pageLimit = 100
+
+    @Argument(
+        help: "Key of a job, or of a process instance with all that it called.",
+        transform: KeyArgument.argument
+    )
+    var key: KeyArgument?
+
+    @Option(help: ArgumentHelp("Only jobs of this process.", valueName: "id"))
+    var process: String?
+
+    @Option(help: ArgumentHelp("Only jobs of this element.", valueName: "id"))
+    var element: String?
+
+    @Option(help: ArgumentHelp("Only lines that have this text.", valueName: "text"))
+    var grep: String?
+
+    @Flag(name: .shortAndLong, help: "Go on until the job or the instance has ended.")
+    var follow = false
+
+    @OptionGroup var common: CommonOptions
+
+    func validate() throws {
+        guard self.key != nil || !self.follow else { throw ValidationError("Expected a key with --follow") }
+        guard self.key != nil || self.process != nil || self.grep != nil else {
+            throw ValidationError("Expected the key of a job or an instance, --process or --grep")
+        }
+    }
+
+    func run() async throws {
+        try await self.common.perform { session in
+            let root = APIRequest.ownRoot
+            var search = SearchRequest(collection: "/job-logs", subject: "logs", sortField: "logKey", root: root)
+            search.filter = JSONFields(texts: ["processDefinitionId": self.process, "elementId": self.element])
+            search.filter["text"] = self.grep.map { text in
+                let escaped = text.map { "*?\\".contains($0) ? "\\\($0)" : "\($0)" }.joined()
+                return JSONValue(members: ["$like": .string("*\(escaped)*")])
+            }
+            var (cursor, heading) = (String?.none, "")
+            while true {
+                // Asked first: what was written before the end is then in the pages that follow.
+                let subject = try await self.subject(session)
+                if let subject, let key { search.filter[subject.field] = .string(key.text) }
+                while true {
+                    let page = try SearchPage(
+                        await session.connection.send(search.page(limit: Self.pageLimit, after: cursor))
+                    )
+                    for item in page.items { try session.show(item) { self.lines(of: item, heading: &heading) } }
+                    cursor = page.endCursor ?? cursor
+                    if page.items.count < Self.pageLimit { break }
+                }
+                guard self.follow, subject?.hasEnded == false else { break }
+                try await Task.sleep(for: .milliseconds(500))
+            }
+            if cursor == nil, !session.isJSON { Console.note("no log lines") }
+        }
+    }
+
+    /// What the key is the key of; nil without one.
+    private func subject(_ session: Session) async throws -> (field: String, hasEnded: Bool)? {
+        guard let key else { return nil }
+        do {
+            let instance = try await session.connection.send(.processInstance(key.text))
+            let isCalled = instance.member("parentProcessInstanceKey") != nil
+            return (isCalled ? "processInstanceKey" : "rootProcessInstanceKey", instance.member("endDate") != nil)
+        } catch let failure as ClientFailure where failure.status == 404 {
+            var search = SearchRequest(collection: "/jobs", subject: "jobs")
+            search.filter["jobKey"] = .string(key.text)
+            let job = try SearchPage(await session.connection.send(search.page(limit: 1))).items.first
+            return ("jobKey", job == nil || job?.member("endTime") != nil)
+        }
+    }
+
+    private func lines(of item: JSONValue, heading: inout String) -> [String] {
+        var lines = item.text("text").split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        if lines.last?.isEmpty == true { lines.removeLast() }
+        let prefix = ["NOTE": "-- ", "PROGRESS": "-- progress: "][item.text("stream")] ?? ""
+        let shown = lines.filter { line in self.grep.map { line.contains($0) } ?? true }.map { prefix + $0 }
+        let own =
+            "== \(item.text("processDefinitionId"))/\(item.text("elementId")), job \(item.text("jobKey")), "
+            + "attempt \(item.digits("attempt"))"
+        guard !shown.isEmpty else { return [] }
+        let time = TerminalText.timestamp(item.text("time"))
+        return ((exchange(&heading, with: own) == own ? [] : ["\(own), \(time)"]) + shown).map(TerminalText.sanitized)
+    }
+}
+
+/// `locks`: who holds what built-in jobs have acquired.
+struct LocksCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "locks",
+        abstract: "List who holds the locks and semaphores of built-in jobs.",
+        discussion: """
+            To free a lock, cancel the instance that holds it: the next job that asks for it gets it.
+
+            Example:
+              thalweg locks
+            """
+    )
+
+    @OptionGroup var list: ListOptions
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        let search = SearchRequest(collection: "/locks", subject: "locks", sortField: "name", root: APIRequest.ownRoot)
+        let format = ListFormat(
+            none: "no locks are held",
+            [
+                "INSTANCE": "holderInstanceKey", "LOCK": "name", "HOLDER": "holder", "SINCE": "acquiredAt",
+                "UNTIL": "expiresAt",
+            ]
+        )
+        try await self.common.perform { try await $0.list(search, options: self.list, format: format) }
+    }
+}

@@ -1,0 +1,122 @@
+import ArgumentParser
+import BuiltInJobs
+package import FEEL
+import Glibc
+import JSON
+import ProcessKit
+
+/// The options of `thalweg runner`, and what it does with them.
+package struct RunnerOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Also take the jobs with this label; repeatable.", valueName: "name"))
+    var label: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A program that shell jobs may run, or with a final slash a folder of them; repeatable. /bin/sh allows "
+                + "scripts, and so everything.",
+            valueName: "path"
+        ),
+        completion: .file()
+    )
+    var allowCommand: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A host that HTTP jobs may call, like api.example.com, shop:8443, *.example.com or *; repeatable.",
+            valueName: "host"
+        )
+    )
+    var allowHost: [String] = []
+
+    @Option(
+        help: ArgumentHelp("A folder that jobs may read and write; repeatable.", valueName: "folder"),
+        completion: .directory
+    )
+    var allowFolder: [String] = []
+
+    @Option(help: ArgumentHelp("How many jobs of each type to work on at the same time.", valueName: "count"))
+    var parallel = RunnerSettings().parallel
+
+    @Option(help: ArgumentHelp("How long after a crash a job is offered again.", valueName: "duration"))
+    var lease = RunnerSettings().lease
+
+    @Option(
+        help: ArgumentHelp("How long running jobs may go on after SIGTERM.", valueName: "duration"),
+        transform: DurationArgument.argument
+    )
+    var grace = DurationArgument(milliseconds: 10_000)
+
+    /// A node has started it: see ``RunnerSupervisor``.
+    @Flag(help: .hidden)
+    var supervised = false
+
+    @OptionGroup var common: CommonOptions
+
+    package init() {}
+
+    private var settings: RunnerSettings {
+        var settings = RunnerSettings()
+        (settings.labels, settings.commands, settings.hosts) = (self.label, self.allowCommand, self.allowHost)
+        (settings.folders, settings.parallel, settings.lease) = (self.allowFolder, self.parallel, self.lease)
+        return settings
+    }
+
+    package func validate() throws { try self.settings.validate() }
+
+    /// Works until it is told to end.
+    package func run(zones: any TimeZoneRules) async throws {
+        let interrupts = Interrupts.stream()
+        guard !self.supervised else { return try await self.runForNode(zones: zones, interrupts: interrupts) }
+        BuiltInJobs.protectProcess()
+        try await self.common.perform { session in
+            let (isJSON, kinds) = (session.isJSON, self.settings.kinds.joined(separator: ", "))
+            if !isJSON { Console.note("working on \(kinds) at \(session.connection.address.base); end with Ctrl-C") }
+            let runner = self.runner(session.connection) { report in
+                if !report.isWait { try Console.line(isJSON ? report.document.compactText : report.line) }
+            }
+            try await runner.run(zones: zones, interrupts: interrupts)
+        }
+    }
+
+    private func runForNode(zones: any TimeZoneRules, interrupts: AsyncStream<Int32>) async throws {
+        Interrupts.ignoreBrokenPipes()
+        dup2(STDOUT_FILENO, STDERR_FILENO)
+        // When memory runs out, jobs shall go before the node does.
+        try? Files.write("500".utf8, to: "/proc/self/oom_score_adj")
+        BuiltInJobs.protectProcess()
+        guard let token = readLine(), let url = self.common.url else { return }
+        ThreadGroup().start("node-watch") {
+            while readLine() != nil {}
+            // The node is gone. The keepers of the jobs' programs see this end in turn.
+            _exit(0)
+        }
+        let settings = ConnectionSettings(
+            address: try ServerAddress(url),
+            credentials: .bearer(token),
+            authorityFile: nil
+        )
+        try await ServerConnection.with(settings) { connection in
+            let runner = self.runner(connection) { report in
+                if !report.isReported, !report.isWait { Console.note(report.line) }
+            }
+            try await runner.run(zones: zones, interrupts: interrupts)
+        }
+    }
+
+    private func runner(_ connection: ServerConnection, onReport: @escaping @Sendable (JobReport) throws -> Void)
+        -> Runner
+    {
+        Runner(
+            settings: self.settings,
+            connection: connection,
+            name: "runner-\(SystemText.hostName())-\(SystemText.processIdentifier())",
+            grace: self.grace.duration,
+            onReport: onReport
+        )
+    }
+}
+
+extension JobReport {
+    /// Whether the job only has to wait its turn.
+    fileprivate var isWait: Bool { if case .released(let wait, _) = self.outcome { wait > .zero } else { false } }
+}

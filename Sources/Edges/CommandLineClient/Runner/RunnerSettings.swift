@@ -1,0 +1,99 @@
+import ArgumentParser
+import BuiltInJobs
+import JSON
+
+/// What a runner takes, and what it lets jobs do.
+package struct RunnerSettings: Sendable {
+    package var labels: [String] = []
+    package var commands: [String] = []
+    package var hosts: [String] = []
+    package var folders: [String] = []
+    /// Jobs of one type at the same time.
+    package var parallel = 8
+    /// A duration, as it was typed.
+    package var lease = "30s"
+
+    private static let labelLimit = 8
+
+    package init() {}
+
+    /// Throws what an operator has to correct.
+    package func validate() throws {
+        func isLabel(_ text: String) -> Bool {
+            (1...64).contains(text.count)
+                && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+        }
+        guard self.labels.count <= Self.labelLimit, self.labels.allSatisfy(isLabel) else {
+            throw ValidationError("Expected at most \(Self.labelLimit) labels of letters, digits, '.', '-' and '_'.")
+        }
+        if let path = (self.commands + self.folders).first(where: {
+            !$0.hasPrefix("/") || $0.split(separator: "/").contains("..")
+        }) {
+            throw ValidationError("Expected absolute paths of allowed commands and folders, but got '\(path)'.")
+        }
+        if let host = self.hosts.first(where: { $0.isEmpty || $0.contains("/") }) {
+            throw ValidationError(
+                "Expected a host like api.example.com, *.example.com or shop:8443, but got '\(host)'."
+            )
+        }
+        guard (1...256).contains(self.parallel) else {
+            throw ValidationError("Expected 1 to 256 parallel jobs, but got \(self.parallel).")
+        }
+        guard (.seconds(1)...Duration.seconds(3_600)).contains(self.leaseDuration) else {
+            throw ValidationError("Expected a lease of 1s to 1h, but got '\(self.lease)'.")
+        }
+    }
+
+    var leaseDuration: Duration { DurationArgument(parsing: self.lease)?.duration ?? .zero }
+
+    var allowances: Allowances {
+        var allowances = Allowances()
+        (allowances.commands, allowances.hosts, allowances.folders) = (self.commands, self.hosts, self.folders)
+        return allowances
+    }
+
+    /// A runner leaves a kind to others if it could only refuse it.
+    var kinds: [String] {
+        [("shell", self.commands), ("http", self.hosts), ("file", self.folders)].filter { !$0.1.isEmpty }.map(\.0)
+            + ["transform", "message", "start", "alarm", "lock"]
+    }
+
+    func jobTypes(of kind: String) -> [String] { ([""] + self.labels.map { "@\($0)" }).map { "thalweg:\(kind)\($0)" } }
+
+    /// All that it asks for.
+    package var jobTypes: [String] { self.kinds.flatMap(self.jobTypes(of:)) }
+
+    /// The same as options of `thalweg runner`.
+    var arguments: [String] {
+        let lists = [
+            ("label", self.labels), ("allow-command", self.commands), ("allow-host", self.hosts),
+            ("allow-folder", self.folders), ("parallel", [String(self.parallel)]), ("lease", [self.lease]),
+        ]
+        return lists.flatMap { name, values in values.map { "--\(name)=\($0)" } }
+    }
+
+    /// Tries a connection from this process, as far as its hosts are allowed.
+    ///
+    /// - Parameter connection: JSON, as a runner gets it.
+    package func test(connection: [UInt8]) async -> (works: Bool, detail: String) {
+        do {
+            let connection = Connection(try JSONParser.parse(connection))
+            return try await BuiltInJobs.with(self.allowances) { jobs in
+                await withTaskGroup(of: (works: Bool, detail: String).self) { race in
+                    race.addTask { await jobs.test(connection) }
+                    race.addTask {
+                        try? await Task.sleep(for: .seconds(15))
+                        return (false, "no answer within 15 seconds")
+                    }
+                    defer { race.cancelAll() }
+                    let result = await race.next() ?? (false, "")
+                    return (
+                        result.works, result.detail.replacing("--allow-host", with: "the node's --runner-allow-host")
+                    )
+                }
+            }
+        } catch {
+            return (false, "the test could not be made")
+        }
+    }
+}

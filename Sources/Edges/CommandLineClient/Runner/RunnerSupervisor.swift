@@ -1,0 +1,81 @@
+import Glibc
+import ProcessKit
+
+/// Keeps one `thalweg runner` running for a node. The runner gets its token through its input, where no job can read
+/// it, and ends when that input does: so it never outlives the node.
+package final class RunnerSupervisor: Sendable {
+    /// Beyond the runner's own grace, and the time that its jobs take to be killed and given back.
+    private static let patience = 20.0
+    /// A runner that lived for so long was not failing at its start.
+    private static let steadyLife = Duration.seconds(30)
+    private static let lineBytes = 2_000
+
+    private let settings: RunnerSettings
+    private let token: String
+    private let onNews: @Sendable (String) -> Void
+    private let isStopping = Latch()
+
+    /// - Parameter onNews: gets what the runner says, and what becomes of it.
+    package init(_ settings: RunnerSettings, token: String, onNews: @escaping @Sendable (String) -> Void) {
+        self.settings = settings
+        self.token = token
+        self.onNews = onNews
+    }
+
+    /// Has `run` return, once the runner has ended in order.
+    package func stop() { self.isStopping.set() }
+
+    /// Starts the runner, and again whenever it ends.
+    package func run(url: String) async {
+        try? await onOwnThread {
+            // A child has the signals blocked that its parent's thread has. It may die before it has read its token.
+            var blocked = sigset_t()
+            sigemptyset(&blocked)
+            sigaddset(&blocked, SIGPIPE)
+            pthread_sigmask(SIG_SETMASK, &blocked, nil)
+            var failures = 0
+            while !self.isStopping.value {
+                let start = ContinuousClock.now
+                do {
+                    let ending = try self.supervise(url: url)
+                    if !self.isStopping.value { self.onNews("the runner ended with \(ending); it is started again") }
+                } catch {
+                    self.onNews("the runner cannot be started: \(error)")
+                }
+                failures = ContinuousClock.now - start > Self.steadyLife ? 1 : failures + 1
+                let wait = RetryDelay.worker.wait(after: failures, jitter: 1)
+                _ = waitFor(seconds: Double(wait.wholeMilliseconds) / 1_000) { self.isStopping.value ? true : nil }
+            }
+        }
+    }
+
+    private func supervise(url: String) throws -> ChildProcess.Ending {
+        var ends: [Int32] = [-1, -1]
+        guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
+            throw SystemFailure.system("make a socket")
+        }
+        defer { for end in ends { close(end) } }
+        // If a package has replaced the file, the link still leads to this version.
+        let path = try ProcessKit.SystemText.ownExecutable()
+        let command = [Files.exists(path) ? path : "/proc/self/exe", "runner", "--supervised", "--url", url]
+        let process = try ChildProcess(
+            command + self.settings.arguments,
+            input: .pipe,
+            output: .descriptor(ends[1]),
+            errors: "/dev/null"
+        )
+        process.tell(self.token)
+        var (lines, buffer) = (LineSplitter(), [UInt8](repeating: 0, count: Self.lineBytes))
+        var source = pollfd(fd: ends[0], events: Int16(POLLIN), revents: 0)
+        while true {
+            let ending = self.isStopping.value ? process.stop(seconds: Self.patience) : process.ending
+            if poll(&source, 1, ending == nil ? 50 : 0) > 0, case let count = read(ends[0], &buffer, Self.lineBytes),
+                count > 0
+            {
+                for line in lines.lines(adding: buffer[..<count]) { self.onNews(line) }
+            } else if let ending {
+                return ending
+            }
+        }
+    }
+}

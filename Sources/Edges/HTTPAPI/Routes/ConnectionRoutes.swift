@@ -1,0 +1,159 @@
+import Authentication
+import Identifiers
+import JSON
+import NIOHTTP1
+import ProcessEngine
+import Runners
+
+/// Connections. Their secrets come in through one route, and go out through one: to the holder of a job's lease.
+enum ConnectionRoutes {
+    private static let path = "/thalweg/v1/connections/{name}"
+    private static let keeper = RouteNeed.oneOf([.updateSystem])
+    private static let tenantQuery: Shape = ["tenantId?": .tenant]
+
+    static let routes = [
+        Route.search("/thalweg/v1/connections/search", .connection).needing(.login),
+        Route(.PUT, path, save).needing(keeper).described(
+            .init(
+                "Create a connection, or replace all of it",
+                takes: ["type": .words(ConnectionForm.types), "settings? secrets?": .variables, "processes?": [.text]],
+                query: tenantQuery
+            )
+        ),
+        Route(.DELETE, path) { try await $0.perform(Command(RemoveConnection(name($0), tenantID: tenantID($0)))) }
+            .needing(keeper).described(.init("Remove a connection", query: tenantQuery)),
+        Route(.POST, path + "/test", body: .ignored, test).needing(keeper).described(
+            .init("Try a connection from this node", query: tenantQuery, gives: ["works": .boolean, "detail": .text])
+        ),
+        Route(.POST, "/thalweg/v1/jobs/{jobKey}/connection", reveal).needing(RunnerRoutes.holder).described(
+            .init(
+                "Get the connection that a job names, with its secrets",
+                takes: ["jobLeaseToken": .name],
+                gives: ["name type": .text, "settings secrets": .variables]
+            )
+        ),
+    ]
+
+    /// How old the time of the last use may get, in milliseconds.
+    private static let useResolution: Int64 = 60_000
+    private static let processLimit = 100
+
+    private static func name(_ call: Call) throws(Problem) -> String {
+        guard ConnectionRecord.isName(String(call.parameter)) else {
+            let found = Problem.quoted(call.parameter)
+            throw .invalid("Expected a name of 1 to 64 letters, digits, '.', '-' and '_', but got \(found)")
+        }
+        return String(call.parameter)
+    }
+
+    private static func tenantID(_ call: Call) throws(Problem) -> String {
+        try call.checkQuery(["tenantId"])
+        guard let value = call.request.target.query.split(separator: "=", maxSplits: 1).dropFirst().first else {
+            return defaultTenantID
+        }
+        return try RequestObject.checkedTenantID(Call.unescaped(value.utf8))
+    }
+
+    @Sendable
+    private static func save(_ call: Call) async throws -> Response {
+        var row = ConnectionRecord.blank
+        (row.name, row.tenantID) = (try name(call), try tenantID(call))
+        let body = try call.object(allowed: ["type", "settings", "secrets", "processes"])
+        let form = try ConnectionForm(body)
+        (row.type, row.settings) = (form.type, JSONValue.object(form.settings).serialized())
+        row.secretNames = form.secrets.keys
+        row.processes = try body.strings("processes", limit: processLimit) ?? []
+        guard row.processes.allSatisfy({ (1...256).contains($0.utf8.count) }) else {
+            throw Problem.invalid("Expected ids of 1 to 256 bytes in 'processes', but got another")
+        }
+        if !form.secrets.isEmpty {
+            row.sealed = try box(call).seal(JSONValue.object(form.secrets).serialized(), context: context(of: row))
+        }
+        // Sealed anew each time, so a repetition would not match its receipt; and it needs none.
+        _ = try await call.submitFurther(Command(SaveConnection(row)))
+        return .done()
+    }
+
+    @Sendable
+    private static func test(_ call: Call) async throws -> Response {
+        let (name, tenantID) = (try name(call), try tenantID(call))
+        try call.authorize { try $0.require(tenant: tenantID) }
+        let connection = try opened(try await stored(name, tenantID: tenantID, call), call)
+        guard let test = call.backend.configuration.runners.test else {
+            throw Problem.unsupported("Testing a connection")
+        }
+        let (works, detail) = await test(connection.serialized())
+        return .json(JSONValue(members: ["works": .bool(works), "detail": .string(detail)]))
+    }
+
+    @Sendable
+    private static func reveal(_ call: Call) async throws -> Response {
+        let claim = try await call.claim(in: try call.object(allowed: ["jobLeaseToken"]))
+        guard let name = claim.connection else {
+            throw Problem.invalid("Expected the name of a connection at 'connection' in the job's variable 'with'")
+        }
+        try call.authorize { try $0.require(.useConnection, on: name) }
+        let row = try await stored(name, tenantID: claim.tenantID, call)
+        guard row.processes.isEmpty || row.processes.contains(claim.processID) else {
+            throw Problem.forbidden("Expected a process that may use '\(name)', but got '\(claim.processID)'")
+        }
+        let connection = try opened(row, call)
+        let user = Problem.shortened("\(claim.processID)/\(claim.elementID)", to: 256)
+        if !row.usedBy.contains(user) || (row.lastUsedAt ?? 0).later(by: useResolution) < Gatekeeper.now {
+            _ = try await call.submitAsNode(NoteConnectionUse(row.key, by: user))
+        }
+        return .json(connection)
+    }
+
+    // MARK: What is stored
+
+    private static func stored(_ name: String, tenantID: String, _ call: Call) async throws -> ConnectionRecord {
+        guard let found = try await call.rows(of: .connection, named: name, tenantID: tenantID).first else {
+            throw Problem.notFound("Expected a connection '\(name)', but there is none; see 'thalweg connections'")
+        }
+        func value(_ field: String) -> ViewValue { found.values[View.connection.position(field)] }
+        func text(_ field: String) -> String { if case .text(let text) = value(field) { text } else { "" } }
+        func list(_ field: String) throws -> [String] {
+            try JSONParser.parse(Array(text(field).utf8)).arrayValue?.compactMap(\.stringValue) ?? []
+        }
+        var row = ConnectionRecord.blank
+        (row.name, row.tenantID, row.type, row.sealed) = (name, tenantID, text("type"), text("sealed"))
+        (row.settings, row.processes) = (Array(text("settings").utf8), try list("processes"))
+        row.usedBy = try list("usedBy")
+        if case .integer(let key) = value("connectionKey") { row.key = Key(key) }
+        if case .integer(let time) = value("lastUsedAt") { row.lastUsedAt = GroupTime(time) }
+        return row
+    }
+
+    /// The connection as a runner gets it.
+    private static func opened(_ row: ConnectionRecord, _ call: Call) throws -> JSONValue {
+        guard
+            let secrets = row.sealed.isEmpty
+                ? Array("{}".utf8) : try box(call).open(row.sealed, context: context(of: row))
+        else {
+            throw keyProblem("the key that '\(row.name)' was saved with, but this node has another")
+        }
+        return JSONValue(members: [
+            "name": .string(row.name), "type": .string(row.type), "settings": try JSONParser.parse(row.settings),
+            "secrets": try JSONParser.parse(secrets),
+        ])
+    }
+
+    /// Secrets open only beside what they were saved with, even for somebody who can change the data folder.
+    private static func context(of row: ConnectionRecord) -> [UInt8] {
+        JSONValue.array(([row.tenantID, row.name, row.type] + row.processes).map { .string($0) }).serialized()
+            + row.settings
+    }
+
+    private static func box(_ call: Call) throws(Problem) -> SecretBox {
+        guard let box = call.backend.configuration.runners.secrets else {
+            throw keyProblem("a key for secrets, but this node has none")
+        }
+        return box
+    }
+
+    private static func keyProblem(_ text: String) -> Problem {
+        let detail = "Expected \(text); start all nodes with the same --secrets-key-file"
+        return Problem(status: 409, title: "INVALID_STATE", detail: detail)
+    }
+}

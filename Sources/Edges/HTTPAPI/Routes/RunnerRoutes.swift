@@ -1,0 +1,205 @@
+import Alarms
+import Gateway
+import Health
+import JSON
+import NIOHTTP1
+import Outcomes
+import ProcessEngine
+import Runners
+
+/// What runners ask for beside the ordinary routes of jobs: logs, locks and alarms.
+enum RunnerRoutes {
+    /// Whoever may work on some jobs. The job's group checks this one, and its lease.
+    static let holder = RouteNeed.oneOf([.work, .updateInstance])
+
+    static let routes = [
+        Route(.POST, "/thalweg/v1/jobs/{jobKey}/log", appendLog).needing(holder).described(
+            .init(
+                "Add to the log of a job",
+                takes: [
+                    "jobLeaseToken": .name,
+                    "entries": [["sequence": .integer(from: 1), "stream": .words(streams), "text": .text]],
+                ]
+            )
+        ),
+        Route.search("/thalweg/v1/job-logs/search", .jobLog).needing(.login),
+        Route(.POST, "/thalweg/v1/jobs/{jobKey}/lock", lock).needing(holder).described(
+            .init(
+                "Take or release a lock for a job",
+                takes: [
+                    "jobLeaseToken name": .name, "action?": .words(["acquire", "release"]), "holder?": .text,
+                    "permits?": .integer(in: 1...Int64(AcquireLock.permitLimit)), "timeToLive?": .integer(from: 1),
+                ],
+                gives: ["token": .integer.orNull, "jobAge": .integer]
+            )
+        ),
+        Route.search("/thalweg/v1/locks/search", .lock).needing(.login),
+        Route(.POST, "/thalweg/v1/jobs/{jobKey}/alarm", alarm).needing(holder).described(
+            .init(
+                "Raise or clear an alarm for a job",
+                takes: [
+                    "jobLeaseToken name": .name, "action?": .words(["raise", "clear"]), "summary?": .text,
+                    "severity?": .words(Severity.allCases.map(\.name)),
+                ],
+                gives: ["id": .text]
+            )
+        ),
+    ]
+
+    private static let streams = JobLogStream.allCases.map(\.rawValue)
+    private static let openAlarmLimit = 20
+    private static let lockNameBytes = 256
+
+    @Sendable
+    private static func appendLog(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["jobLeaseToken", "entries"])
+        let entries = try body.objects(
+            "entries",
+            allowed: ["sequence", "stream", "text"],
+            limit: AppendJobLog.pieceLimit
+        )
+        let pieces = try (entries ?? []).map { entry in
+            AppendJobLog.Piece(
+                sequence: try entry.requiredInteger("sequence", in: 1...Int64.max),
+                stream: try entry.word("stream", of: streams).flatMap(JobLogStream.init(rawValue:)) ?? .output,
+                text: try entry.string("text") ?? ""
+            )
+        }
+        let retention = call.backend.configuration.runners.logRetention.components.seconds * 1_000
+        return try await call.perform(Command(AppendJobLog(try call.lease(in: body), pieces, retention: retention)))
+    }
+
+    // MARK: Locks
+
+    @Sendable
+    private static func lock(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["jobLeaseToken", "name", "action", "holder", "permits", "timeToLive"])
+        let claim = try await call.claim(in: body, kind: "lock")
+        var lock = LockRecord.blank
+        (lock.name, lock.holder) = (try body.requiredString("name"), try body.string("holder") ?? "")
+        (lock.tenantID, lock.instanceKey) = (claim.tenantID, claim.processInstanceKey)
+        guard max(lock.name.utf8.count, lock.holder.utf8.count) <= lockNameBytes else {
+            throw Problem.invalid("Expected at most \(lockNameBytes) bytes for 'name' and 'holder', but got more")
+        }
+        var token: Key?
+        if try body.word("action", of: ["acquire", "release"]) == "release" {
+            _ = try await call.submitAsNode(ReleaseLocks([lock]))
+        } else {
+            let command = AcquireLock(
+                lock,
+                permits: try body.integer("permits", in: 1...AcquireLock.permitLimit) ?? 1,
+                timeToLive: try body.integer("timeToLive", in: 1...Int64.max) ?? 3_600_000
+            )
+            token = try await acquire(command, call)
+            if token == nil, try await freeAbandoned(lock, call) { token = try await acquire(command, call) }
+        }
+        let members = JSONValue(members: ["token": token.map { .int($0.counter) } ?? .null, "jobAge": .int(claim.age)])
+        return .json(members)
+    }
+
+    private static func acquire(_ command: AcquireLock, _ call: Call) async throws -> Key? {
+        guard case .made(let key, _) = try await call.submitAsNode(command) else { return nil }
+        return key
+    }
+
+    /// Frees what instances hold that have ended. They may be in other groups, so the lock's own group cannot know.
+    ///
+    /// - Returns: whether there were any.
+    private static func freeAbandoned(_ lock: LockRecord, _ call: Call) async throws -> Bool {
+        let (instanceField, holderField) = (View.lock.position("holderInstanceKey"), View.lock.position("holder"))
+        let holders = try await call.rows(of: .lock, named: lock.name, tenantID: lock.tenantID)
+        guard !holders.isEmpty else { return true }
+        let isRunning = SearchFilter.all([
+            .compare(field: 0, .in, values: holders.map { $0.values[instanceField] }),
+            .compare(field: View.processInstance.position("endDate"), .exists, values: [.integer(0)]),
+        ])
+        let running = Set(try await call.currentRows(of: .processInstance, isRunning).map { $0.values[0] })
+        let abandoned = holders.compactMap { row -> LockRecord? in
+            guard !running.contains(row.values[instanceField]), case .integer(let key) = row.values[instanceField],
+                case .text(let holder) = row.values[holderField]
+            else { return nil }
+            var held = lock
+            (held.instanceKey, held.holder) = (Key(key), holder)
+            return held
+        }
+        if !abandoned.isEmpty { _ = try await call.submitAsNode(ReleaseLocks(abandoned)) }
+        return !abandoned.isEmpty
+    }
+
+    // MARK: Alarms
+
+    @Sendable
+    private static func alarm(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["jobLeaseToken", "name", "action", "severity", "summary"])
+        let claim = try await call.claim(in: body, kind: "alarm")
+        let name = try body.requiredString("name")
+        // Without a dot in names, no tenant's alarm can be taken for another's.
+        guard Finding.isName(name), !name.contains(".") else {
+            let found = Problem.quoted(name)
+            throw Problem.invalid("Expected up to 64 letters, digits, '-' and '_' for 'name', but got \(found)")
+        }
+        let severity = try body.word("severity", of: Severity.allCases.map(\.name))
+        let finding = AlarmKind.process.finding(
+            Severity.allCases.first { $0.name == severity } ?? .warning,
+            claim.tenantID == defaultTenantID ? name : "\(claim.tenantID).\(name)",
+            try body.string("summary") ?? "Instance \(claim.processInstanceKey) of '\(claim.processID)' asks for help."
+        )
+        var changes = [AlarmChange.gone(alarm: finding.id), .clear(alarm: finding.id)]
+        if try body.word("action", of: ["raise", "clear"]) != "clear" {
+            let others = try call.health().board.book.alarms.filter {
+                $0.isOpen && $0.finding.kind == finding.kind && $0.name != finding.id
+            }
+            guard others.count < openAlarmLimit else {
+                throw Problem.invalid("Expected at most \(openAlarmLimit) open alarms of processes; clear one first")
+            }
+            changes = [.seen(finding)]
+        }
+        let answer = try await call.submitAsNode(ChangeAlarms(changes, at: try call.health().board.now))
+        if case .rejected(let rejection) = answer { throw Call.rejected(rejection, ChangeAlarms.name) }
+        return .json(JSONValue(members: ["id": .string(finding.id)]))
+    }
+}
+
+extension Response {
+    static func json(_ value: JSONValue) -> Response { .bytes(value.serialized(), contentType: "application/json") }
+}
+
+extension Call {
+    fileprivate func lease(in body: RequestObject) throws(Problem) -> JobLeaseReference {
+        JobLeaseReference(try self.key("jobKey"), token: try body.requiredString("jobLeaseToken"))
+    }
+
+    /// What the job in the path is, if the caller holds its lease.
+    ///
+    /// - Parameter kind: the built-in job that it has to be; nil for any job.
+    func claim(in body: RequestObject, kind: String? = nil) async throws -> JobClaim {
+        guard let claim = try await self.submitFurther(Command(ShowClaim(try self.lease(in: body)))).as(JobClaim.self)
+        else { throw Self.unexpectedAnswer(ShowClaim.name) }
+        if let kind, !claim.isKind(kind) {
+            throw Problem.invalid("Expected a job of type 'thalweg:\(kind)', but got \(Problem.quoted(claim.type))")
+        }
+        return claim
+    }
+
+    /// Sends a command that only nodes may send, once the caller's right is checked. The answer may be a rejection.
+    func submitAsNode(_ command: any CommandKind) async throws(Problem) -> Answer {
+        let options = RequestOptions(timeout: self.limits.commandTimeout)
+        return try Self.answer(await self.backend.commands.submit(Command(command), options: options))
+    }
+
+    /// Rows whatever the caller may read, and never stale ones: decisions rest on them.
+    fileprivate func currentRows(of view: View, _ filter: SearchFilter) async throws -> [ViewRow] {
+        let request = SearchRequest(view: view, filter: filter, limit: 10_000)
+        return try await self.seeingAll.queries { queries, _ in
+            try await queries.search(request, consistency: .linearizable).rows
+        }
+    }
+
+    /// The same for the rows with a name in a tenant.
+    func rows(of view: View, named name: String, tenantID: String) async throws -> [ViewRow] {
+        let filters = [("tenantId", tenantID), ("name", name)].map {
+            SearchFilter.compare(field: view.position($0.0), .equal, values: [.text($0.1)])
+        }
+        return try await self.currentRows(of: view, .all(filters))
+    }
+}

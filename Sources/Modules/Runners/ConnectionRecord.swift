@@ -1,0 +1,209 @@
+package import Identifiers
+package import Records
+package import StateMachine
+
+/// How jobs of one tenant reach another system. Its secrets are encrypted before they get here.
+package struct ConnectionRecord: Hashable, Sendable {
+    package var key = Key(0)
+    package var tenantID = ""
+    package var name = ""
+    package var type = ""
+    /// A JSON object of texts, which everybody sees who may list connections.
+    package var settings: [UInt8] = []
+    package var secretNames: [String] = []
+    /// The encrypted secrets; empty if there are none.
+    package var sealed = ""
+    /// The ids of the processes that may use it; empty for all.
+    package var processes: [String] = []
+    package var updatedAt: GroupTime = 0
+    /// `PROCESS/ELEMENT` of the jobs that got it, the latest last.
+    package var usedBy: [String] = []
+    package var lastUsedAt: GroupTime?
+
+    /// Whether the text has 1 to 64 letters, digits, dots, hyphens and underscores, and nothing else.
+    package static func isName(_ text: String) -> Bool {
+        (1...64).contains(text.utf8.count)
+            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+    }
+}
+
+extension Permission {
+    /// Granted by the name of a connection.
+    package static let listConnection = Permission("SECRET", "READ")
+    package static let useConnection = Permission("SECRET", "REVEAL")
+}
+
+extension ConnectionRecord: Record {
+    package static let byName = Index("connection_name", ["tenantId", "name"], isUnique: true)
+    package static let table = Table(number: 161, name: "connection", key: ["connectionKey"], indexes: [byName])
+    package static let blank = ConnectionRecord()
+    package var id: Key { key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("connectionKey", &key)
+        try visitor.field("tenantId", &tenantID)
+        try visitor.field("name", &name)
+        try visitor.field("type", &type)
+        try visitor.text("settings", &settings)
+        try visitor.list("secretNames", &secretNames)
+        try visitor.field("sealed", &sealed)
+        try visitor.list("processes", &processes)
+        try visitor.field("updatedAt", &updatedAt)
+        try visitor.list("usedBy", &usedBy)
+        try visitor.field("lastUsedAt", &lastUsedAt)
+    }
+}
+
+extension View {
+    package static let connection = View(
+        "connection",
+        "connection",
+        of: ConnectionRecord.table,
+        [
+            ViewField("connectionKey", .key),
+            ViewField("tenantId", .string),
+            ViewField("name", .string),
+            ViewField("type", .string),
+            ViewField("settings", .json, in: .item),
+            ViewField("secretNames", .json, in: .item),
+            // For the node alone: no answer has it, and no filter can ask about it.
+            ViewField("sealed", .string, in: []),
+            ViewField("processes", .json, in: .item),
+            ViewField("updatedAt", .date),
+            ViewField("usedBy", .json, in: .item),
+            ViewField("lastUsedAt", .date, isNullable: true),
+        ],
+        isAllInFirstGroup: true
+    )
+}
+
+struct ConnectionSaved: ReplacesRow {
+    static let number: UInt64 = 1_610
+    var row: ConnectionRecord
+    init(_ row: ConnectionRecord) { self.row = row }
+    func apply(to state: any GroupState) throws { try state.rows(ConnectionRecord.self).put(row) }
+}
+
+struct ConnectionRemoved: RemovesRow {
+    typealias Row = ConnectionRecord
+    static let number: UInt64 = 1_611
+    var key: Key
+    init(_ key: Key) { self.key = key }
+}
+
+extension GroupState {
+    fileprivate func connection(_ name: String, tenantID: String) throws -> ConnectionRecord? {
+        try rows(ConnectionRecord.self).scan(ConnectionRecord.byName, [.text(tenantID), .text(name)], limit: 1).first
+    }
+}
+
+/// Creates a connection, or replaces all of it: so nobody can point a secret that they do not know at another address.
+package struct SaveConnection: CommandKind, FieldCoded {
+    package static let number: UInt8 = 192
+    package static let name = "SAVE_CONNECTION"
+    package static let blank = Self(.blank)
+    private static let tenantLimit = 1_000
+
+    private var row: ConnectionRecord
+
+    package init(_ row: ConnectionRecord) { self.row = row }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try row.fields(&visitor)
+    }
+
+    package var group: GroupID { 1 }
+    package var tenantID: String { row.tenantID }
+    package var culprit: Culprit { .command(.command, name: "a connection") }
+    package var byteCount: Int { row.settings.count + row.sealed.utf8.count }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.updateSystem)
+        try access.require(tenant: row.tenantID)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        var row = row
+        if let old = try transaction.state.connection(row.name, tenantID: row.tenantID) {
+            (row.key, row.usedBy, row.lastUsedAt) = (old.key, old.usedBy, old.lastUsedAt)
+        } else {
+            let rows = transaction.state.rows(ConnectionRecord.self)
+            let others = try rows.scan(ConnectionRecord.byName, [.text(row.tenantID)], limit: Self.tenantLimit)
+            guard others.count < Self.tenantLimit else {
+                throw Rejection(.invalidState, "Expected at most \(Self.tenantLimit) connections; remove one first")
+            }
+            row.key = transaction.newKey()
+        }
+        row.updatedAt = transaction.now
+        try transaction.emit(ConnectionSaved(row))
+        return .done
+    }
+}
+
+/// Takes a connection away; jobs that name it fail from then on.
+package struct RemoveConnection: CommandKind, FieldCoded {
+    package static let number: UInt8 = 193
+    package static let name = "REMOVE_CONNECTION"
+    package static let blank = Self("", tenantID: "")
+
+    private var connection: String
+    package private(set) var tenantID: String
+
+    package init(_ connection: String, tenantID: String) {
+        self.connection = connection
+        self.tenantID = tenantID
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("name", &connection)
+        try visitor.field("tenantId", &tenantID)
+    }
+
+    package var group: GroupID { 1 }
+    package var culprit: Culprit { .command(.command, name: "the removal of a connection") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(.updateSystem)
+        try access.require(tenant: tenantID)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        guard let row = try transaction.state.connection(connection, tenantID: tenantID) else {
+            throw Rejection(.notFound, "Expected a connection '\(connection)', but there is none")
+        }
+        try transaction.emit(ConnectionRemoved(row.key))
+        return .done
+    }
+}
+
+/// A node has given a connection to a job.
+package struct NoteConnectionUse: CommandKind, FieldCoded {
+    package static let number: UInt8 = 194
+    package static let name = "NOTE_CONNECTION_USE"
+    package static let blank = Self(Key(0), by: "")
+    private static let userLimit = 100
+
+    private var key: Key
+    private var user: String
+
+    package init(_ key: Key, by user: String) {
+        self.key = key
+        self.user = user
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("connectionKey", &key)
+        try visitor.field("user", &user)
+    }
+
+    package var group: GroupID { 1 }
+    package var culprit: Culprit { .command(.command, name: "the use of a connection") }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        guard var row = try transaction.state.rows(ConnectionRecord.self).get(key) else { return .done }
+        row.usedBy = row.usedBy.filter { $0 != user }.suffix(Self.userLimit - 1) + [user]
+        row.lastUsedAt = transaction.now
+        try transaction.emit(ConnectionSaved(row))
+        return .done
+    }
+}

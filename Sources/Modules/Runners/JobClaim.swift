@@ -1,0 +1,127 @@
+package import Identifiers
+import JSON
+package import ProcessEngine
+package import Records
+
+/// What the group of a job says of it to whoever holds its lease. Routes act on this, never on what a runner claims.
+package struct JobClaim: AnswerKind, FieldCoded {
+    package static let number: UInt8 = 190
+    package static let blank = JobClaim()
+
+    package var type = ""
+    package var tenantID = ""
+    package var processID = ""
+    package var elementID = ""
+    package var processInstanceKey = Key(0)
+    /// Milliseconds since the job was created.
+    package var age: Int64 = 0
+    /// The connection that its arguments name.
+    package var connection: String?
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("type", &type)
+        try visitor.field("tenantId", &tenantID)
+        try visitor.field("processDefinitionId", &processID)
+        try visitor.field("elementId", &elementID)
+        try visitor.field("processInstanceKey", &processInstanceKey)
+        try visitor.field("age", &age)
+        try visitor.field("connection", &connection)
+    }
+
+    package var receipt: Receipt? { nil }
+
+    /// Whether it is a built-in job of this kind, with or without a label.
+    package func isKind(_ kind: String) -> Bool { type.prefix { $0 != "@" } == "thalweg:\(kind)" }
+}
+
+/// One activation of a job, as a runner names it.
+package struct JobLeaseReference: Hashable, Sendable, FieldCoded {
+    package static let blank = Self(Key(0), token: "")
+
+    private(set) var key: Key
+    private var token: String
+
+    package init(_ key: Key, token: String) {
+        self.key = key
+        self.token = token
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("jobKey", &key)
+        try visitor.field("jobLeaseToken", &token)
+    }
+
+    /// Whoever may work on the job.
+    func authorize(_ access: Access, in state: any GroupState) throws {
+        try Command.updateJob(key, .init(), lease: nil).content.authorize(access, in: state)
+    }
+
+    /// The job, and which of its activations this is. It may be over.
+    func resolve(in state: any GroupState) throws -> (job: JobRecord, attempt: Int32) {
+        guard let job = try state.job(key) else {
+            throw Rejection(.notFound, "Expected a job with key \(key), but there is none")
+        }
+        let prefix = "\(key)-"
+        guard token.hasPrefix(prefix), let attempt = Int32(token.dropFirst(prefix.count)), attempt >= 1,
+            attempt <= job.activations
+        else { throw Rejection(.invalidState, "Expected a lease of job \(key), but got another text") }
+        return (job, attempt)
+    }
+}
+
+extension GroupState {
+    /// The instance of a job, and the id of its process.
+    func origin(of job: JobRecord) throws -> (instance: ProcessInstanceRecord, processID: String) {
+        guard let instance = try processInstance(job.processInstanceKey),
+            let definition = try definition(instance.definitionKey)
+        else { throw Rejection(.notFound, "Expected the process instance of job \(job.key), but it is gone") }
+        return (instance, definition.processID)
+    }
+}
+
+/// Checks that a lease is the present one of its job. It changes nothing.
+package struct ShowClaim: CommandKind, FieldCoded {
+    package static let number: UInt8 = 190
+    package static let name = "SHOW_CLAIM"
+    package static let blank = Self(.blank)
+
+    private var lease: JobLeaseReference
+
+    package init(_ lease: JobLeaseReference) { self.lease = lease }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try lease.fields(&visitor)
+    }
+
+    package var group: GroupID { 1 }
+    package var place: CommandPlace { .keeper(of: lease.key) }
+    package var culprit: Culprit { .command(.command, name: "a question about a lease") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws { try lease.authorize(access, in: state) }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let state = transaction.state
+        let (job, attempt) = try lease.resolve(in: state)
+        guard job.state == .activated, attempt == job.activations else {
+            throw Rejection(.invalidState, "Expected the present lease of job \(job.key), but got one that is over")
+        }
+        let with = try state.variable("with", scope: job.elementInstanceKey, processInstance: job.processInstanceKey)
+        let claim = JobClaim(
+            type: job.type,
+            tenantID: job.tenantID,
+            processID: try state.origin(of: job).processID,
+            elementID: job.elementID,
+            processInstanceKey: job.processInstanceKey,
+            age: transaction.now.rawValue - job.createdAt.rawValue,
+            connection: with.flatMap { Self.connection(in: $0.value) }
+        )
+        return .content(claim)
+    }
+
+    private static func connection(in arguments: [UInt8]) -> String? {
+        guard let member = (try? JSONScanner.topLevelMembers(of: arguments))?.first(where: { $0.key == "connection" }),
+            let name = (try? JSONParser.parse(arguments[member.value]))?.stringValue, ConnectionRecord.isName(name)
+        else { return nil }
+        return name
+    }
+}

@@ -1,0 +1,66 @@
+package import Identifiers
+import Records
+package import StateMachine
+
+extension Module {
+    /// What runners keep in the cluster. The log of a job is in the job's group; connections and locks are in group 1.
+    package static let runners = Module(
+        "runners",
+        eventNumbers: 1_600...1_699,
+        records: [JobLogRecord.self, ConnectionRecord.self, LockRecord.self],
+        views: [.jobLog, .connection, .lock],
+        events: [
+            JobLogAdded.self, JobLogDropped.self, ConnectionSaved.self, ConnectionRemoved.self, LockTaken.self,
+            LockFreed.self,
+        ],
+        commands: [
+            ShowClaim.self, AppendJobLog.self, SaveConnection.self, RemoveConnection.self, NoteConnectionUse.self,
+            AcquireLock.self, ReleaseLocks.self,
+        ],
+        internalCommands: [DropExpired.self],
+        answers: [JobClaim.self]
+    )
+}
+
+/// Sees to it that logs and locks go when their time is over.
+package final class RunnerUpkeep: ModuleRuntime {
+    package init() {}
+
+    package func due(_ state: any GroupState, now: GroupTime, limit: Int, endsLeases: Bool) throws -> [InternalCommand]
+    {
+        guard let time = try nextDueTime(state), time <= now else { return [] }
+        return [InternalCommand(DropExpired(time: time))]
+    }
+
+    package func nextDueTime(_ state: any GroupState) throws -> GroupTime? {
+        let log = try state.rows(JobLogRecord.self).scan(limit: 1).map(\.expiresAt)
+        let lock = try state.rows(LockRecord.self).scan(LockRecord.byExpiry, limit: 1).map(\.expiresAt)
+        return (log + lock).min()
+    }
+}
+
+/// Takes away some of the logs and locks whose time is over. What is left is due again.
+struct DropExpired: InternalCommandKind, FieldCoded {
+    static let number: UInt8 = 190
+    static let source = InternalCommandSource.state
+    static let blank = Self(time: 0)
+    private static let rowLimit = 200
+
+    /// When the first of them expired.
+    var time: GroupTime
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("time", &time)
+    }
+
+    var mark: ExecutionMark { ExecutionMark(kind: .upkeep, id: 0, name: "dropping old logs of jobs and locks") }
+
+    func execute(in transaction: Transaction) throws {
+        let (state, now) = (transaction.state, transaction.now)
+        for row in try state.rows(JobLogRecord.self).scan(limit: Self.rowLimit).prefix(while: { $0.expiresAt <= now }) {
+            try transaction.emit(JobLogDropped(row.key))
+        }
+        let locks = try state.rows(LockRecord.self).scan(LockRecord.byExpiry, limit: Self.rowLimit)
+        for row in locks where row.expiresAt <= now { try transaction.emit(LockFreed(row.key)) }
+    }
+}

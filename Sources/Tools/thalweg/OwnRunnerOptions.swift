@@ -1,0 +1,150 @@
+import ArgumentParser
+import Authentication
+import CommandLineClient
+import Foundation
+import Glibc
+import HTTPAPI
+import Logging
+import Node
+import ServiceLifecycle
+
+/// Whether a node does built-in jobs itself, and its key for the secrets of connections.
+struct OwnRunnerOptions: ParsableArguments {
+    @Flag(
+        name: .customLong("runner"),
+        help: "Start a runner for built-in jobs. Whoever may deploy can use all it allows: see docs/runners.md."
+    )
+    var isOn = false
+
+    @Option(help: ArgumentHelp("It also takes the jobs with this label; repeatable.", valueName: "name"))
+    var runnerLabel: [String] = []
+
+    @Option(
+        help: ArgumentHelp("A program that shell jobs may run; repeatable. /bin/sh allows all.", valueName: "path"),
+        completion: .file()
+    )
+    var runnerAllowCommand: [String] = []
+
+    @Option(
+        help: ArgumentHelp("A host that HTTP jobs and tests of connections may call; repeatable.", valueName: "host")
+    )
+    var runnerAllowHost: [String] = []
+
+    @Option(
+        help: ArgumentHelp("A folder that jobs may read and write; repeatable.", valueName: "folder"),
+        completion: .directory
+    )
+    var runnerAllowFolder: [String] = []
+
+    @Option(help: ArgumentHelp("How many jobs of each type it works on at the same time.", valueName: "count"))
+    var runnerParallel = RunnerSettings().parallel
+
+    @Option(help: ArgumentHelp("How long after a crash a job is offered again.", valueName: "duration"))
+    var runnerLease = RunnerSettings().lease
+
+    @Option(
+        help: ArgumentHelp(
+            "The key that secrets of connections are encrypted with, the same on all nodes. Make one with: "
+                + "openssl rand -hex 32",
+            valueName: "file"
+        ),
+        completion: .file()
+    )
+    var secretsKeyFile: String?
+
+    private var settings: RunnerSettings {
+        var settings = RunnerSettings()
+        (settings.labels, settings.commands, settings.hosts) = (runnerLabel, runnerAllowCommand, runnerAllowHost)
+        (settings.folders, settings.parallel, settings.lease) = (runnerAllowFolder, runnerParallel, runnerLease)
+        return settings
+    }
+
+    func validate() throws {
+        try settings.validate()
+        guard isOn || (runnerLabel + runnerAllowCommand + runnerAllowFolder).isEmpty else {
+            throw ValidationError("Expected --runner beside the runner's labels, commands and folders.")
+        }
+    }
+
+    func services(data: String, logRetention: Duration) throws -> RunnerServices {
+        for folder in runnerAllowFolder {
+            let own = [data] + (secretsKeyFile.map { [$0] } ?? [])
+            guard !own.contains(where: { Self.lies($0, in: folder) }), !Self.lies(folder, in: data) else {
+                throw ValidationError(
+                    "Expected folders for jobs apart from the node's data and key, but got '\(folder)'."
+                )
+            }
+        }
+        var services = RunnerServices()
+        services.logRetention = logRetention
+        services.secrets = try secretsKeyFile.map { try Self.keys(in: $0, data: data) }
+        services.test = { [settings] in await settings.test(connection: $0) }
+        return services
+    }
+
+    private static func lies(_ path: String, in folder: String) -> Bool {
+        func names(_ path: String) -> [String] {
+            URL(filePath: path).absoluteURL.resolvingSymlinksInPath().pathComponents
+        }
+        return names(path).starts(with: names(folder))
+    }
+
+    private static func keys(in path: String, data: String) throws -> SecretBox {
+        guard !lies(path, in: data) else {
+            throw ValidationError("Expected the key outside of the data folder: a copy of that would have both.")
+        }
+        var facts = stat()
+        guard stat(path, &facts) == 0, facts.st_size <= 4_096,
+            let box = (try? String(contentsOfFile: path, encoding: .utf8)).flatMap(SecretBox.init(keys:))
+        else { throw ValidationError("Expected a readable file with a key of 64 hexadecimal digits at '\(path)'.") }
+        guard facts.st_mode & 0o007 == 0 else {
+            throw ValidationError("Expected a key that others cannot read; run: chmod o= \(path)")
+        }
+        return box
+    }
+
+    /// The runner, and a door of its own on loopback: there it needs no certificate and no account, whatever clients
+    /// need, and nobody else gets in (decision 160). In the order of their start.
+    func runner(of node: ThalwegNode, _ api: HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger) -> [any Service]
+    {
+        guard isOn else { return [] }
+        let token = SecretHash.randomText(bytes: 32)
+        var access = Gatekeeper.Settings()
+        (access.hasTenants, access.runner) = (hasTenants, (token, settings.jobTypes))
+        let gate = Gatekeeper(access, identities: node.identities, commands: node.commands, logger: logger)
+        var configuration = HTTPAPIConfiguration(port: 0)
+        configuration.runners = api.runners
+        let (ports, listening) = AsyncStream.makeStream(of: Int.self)
+        let door = HTTPAPI.makeServer(
+            configuration: configuration,
+            commands: node.commands,
+            queries: node.queries,
+            status: node.status,
+            health: node.health,
+            administration: node.administration,
+            identities: node.identities,
+            gate: gate,
+            logger: logger,
+            onServerRunning: { listening.yield($0) }
+        )
+        let supervisor = RunnerSupervisor(settings, token: token) {
+            logger.warning("news of the runner", metadata: ["runner": "\($0)"])
+        }
+        return [LastAuditEntries(gate: gate), door, OwnRunner(supervisor: supervisor, ports: ports)]
+    }
+}
+
+private struct OwnRunner: Service {
+    let supervisor: RunnerSupervisor
+    /// Gives the port of the runner's door.
+    let ports: AsyncStream<Int>
+
+    func run() async throws {
+        guard let port = await ports.cancelOnGracefulShutdown().first(where: { _ in true }) else { return }
+        await withTaskCancellationOrGracefulShutdownHandler {
+            await supervisor.run(url: "http://127.0.0.1:\(port)")
+        } onCancelOrGracefulShutdown: {
+            supervisor.stop()
+        }
+    }
+}

@@ -1,0 +1,28 @@
+import ArgumentParser
+import CommandLineClient
+import Node
+
+/// Does built-in jobs, as a client of any cluster.
+struct RunnerCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "runner",
+        abstract: "Do built-in jobs: shell, http, file, transform, message, start, alarm and lock.",
+        discussion: """
+            Whoever may deploy a process can make a runner do all that it allows, as the user that it runs as. It \
+            takes shell, HTTP and file jobs only if you allow a command, a host or a folder. See docs/runners.md.
+
+            A runner may run on any machine that reaches the cluster. "thalweg serve --runner" has a node start its own.
+
+            After SIGINT or SIGTERM it takes no more jobs. After --grace, or a second signal, it stops those that \
+            still run and gives them back.
+
+            EXAMPLES
+              thalweg runner --allow-command /bin/sh --allow-folder /srv/jobs
+              thalweg runner --url https://one:8080,https://two:8080 --label plant --allow-host '*.example.com'
+            """
+    )
+
+    @OptionGroup var options: RunnerOptions
+
+    func run() async throws { try await options.run(zones: SystemTimeZones()) }
+}

@@ -1,0 +1,151 @@
+import Glibc
+import JSON
+import ProcessKit
+import Testing
+
+@testable import BuiltInJobs
+
+@Suite(.timeLimit(.minutes(2))) struct FileJobTests {
+    @Test func `a file is written, hashed, copied, moved, listed, read and deleted`() async throws {
+        try await Workbench.with { bench async throws in
+            try await bench.run("file", #"{"action":"write","path":"in/a.txt","content":"abc"}"#)
+            let hash = try await bench.run("file", #"{"action":"hash","path":"\#(bench.folder)/in/a.txt"}"#)
+            try await bench.run("file", #"{"action":"copy","path":"in/a.txt","to":"in/b.csv"}"#)
+            try await bench.run("file", #"{"action":"move","path":"in/a.txt","to":"done/a.txt"}"#)
+            let listed = try await bench.run("file", #"{"action":"list","path":"in","pattern":"*.csv"}"#)["files"]
+            let read = try await bench.run("file", #"{"action":"read","path":"done/a.txt","format":"base64"}"#)
+            let deletion = #"{"action":"delete","path":"in/b.csv"}"#
+            let deletions = [try await bench.run("file", deletion), try await bench.run("file", deletion)]
+
+            #expect(hash.text("hash") == "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad")
+            #expect(listed.arrayValue?.map { $0.text("path") } == ["\(bench.folder)/in/b.csv"])
+            #expect(read.text("content") == "YWJj")
+            #expect(deletions.map { $0["existed"] } == [.bool(true), .bool(false)])
+            #expect(Files.names(in: "\(bench.folder)/in") == [] && Files.names(in: "\(bench.folder)/done") == ["a.txt"])
+        }
+    }
+
+    @Test func `text is converted, and never silently damaged`() async throws {
+        try await Workbench.with { bench async throws in
+            try await bench.run("file", #"{"action":"write","path":"a","content":"Müller","encoding":"ISO-8859-1"}"#)
+
+            #expect(Files.contents("\(bench.folder)/a") == [0x4D, 0xFC, 0x6C, 0x6C, 0x65, 0x72])
+            #expect(try await bench.failure("file", #"{"action":"read","path":"a"}"#).code == "BAD_CONTENT")
+            let euro = #"{"action":"write","path":"b","content":"€","encoding":"ISO-8859-1"}"#
+            #expect(try await bench.failure("file", euro).code == "BAD_CONTENT")
+            let unknown = #"{"action":"read","path":"a","encoding":"MORSE"}"#
+            #expect(try await bench.failure("file", unknown).code == "NOT_SUPPORTED")
+        }
+    }
+
+    @Test func `no path leads out of the allowed folder`() async throws {
+        try await Workbench.with { bench async throws in
+            try Files.write("secret".utf8, to: "\(bench.outside)/a")
+            symlink(bench.outside, "\(bench.folder)/way")
+            symlink("\(bench.outside)/a", "\(bench.folder)/link")
+
+            for path in ["../jobs-not/a", "\(bench.outside)/a", "way/a", "link", #"../\u0301/a"#, #"a\u0000"#] {
+                #expect(
+                    try await bench.failure("file", #"{"action":"read","path":"\#(path)"}"#).code == "NOT_ALLOWED",
+                    "\(path)"
+                )
+            }
+            #expect(
+                try await bench.failure("file", #"{"action":"write","path":"way/b","content":""}"#).code
+                    == "NOT_ALLOWED"
+            )
+            try await bench.run("file", #"{"action":"write","path":"link","content":"new"}"#)
+
+            #expect(Files.names(in: bench.outside) == ["a"] && Files.text("\(bench.outside)/a") == "secret")
+        }
+    }
+
+    @Test func `an attempt after a crash finishes the work and cleans up`() async throws {
+        try await Workbench.with { bench async throws in
+            try bench.write(".thalweg-7-1.part", "half")
+            try bench.write("target", "same")
+            let move = #"{"action":"move","path":"gone","to":"target"}"#
+
+            try await bench.run(
+                "file",
+                #"{"action":"write","path":"target","content":"same","overwrite":false}"#,
+                Workbench.attempt(2)
+            )
+            try await bench.run("file", move, Workbench.attempt(2))
+
+            #expect(try await bench.failure("file", move).code == "NOT_FOUND")
+            let other = #"{"action":"write","path":"target","content":"other","overwrite":false}"#
+            #expect(try await bench.failure("file", other).code == "EXISTS")
+            #expect(bench.names == ["target"] && bench.text("target") == "same")
+        }
+    }
+
+    @Test func `an attempt whose lease ends while it writes leaves the target alone`() async throws {
+        try await Workbench.with { bench async throws in
+            try bench.write("a", "old")
+            let attempt = try Workbench.attempt()
+
+            #expect(throws: JobFailure.stopped) {
+                let draft = try FileDraft(for: AllowedFolders([bench.folder]).locate("a"), attempt)
+                try draft.write([1])
+                attempt.endLease()
+                try draft.commit(overwrites: true)
+            }
+
+            #expect(bench.names == ["a"] && bench.text("a") == "old")
+        }
+    }
+
+    @Test func `a file that grows for ever, and a pipe, hold no job`() async throws {
+        try await Workbench.with { bench async throws in
+            try bench.write("a", "1")
+            mkfifo("\(bench.folder)/pipe", 0o600)
+            let source = try FileSource(AllowedFolders([bench.folder]).locate("a"))
+
+            let failure = #expect(throws: JobFailure.self) {
+                try source.forEachPiece(Workbench.attempt()) { _ in try bench.write("a", "1 and more") }
+            }
+
+            #expect(failure?.code == "CHANGED")
+            #expect(try await bench.failure("file", #"{"action":"read","path":"pipe"}"#).code == "INVALID")
+        }
+    }
+
+    @Test(arguments: [("a.zip", "zipfile"), ("a.tar.gz", "tarfile"), ("a.tar", "tarfile")])
+    func `an archive is read by Python and by the job itself`(name: String, module: String) async throws {
+        try await Workbench.with { bench async throws in
+            try Files.makeFolder("\(bench.folder)/in/deep")
+            try bench.write("in/deep/Müller.txt", "one")
+            try bench.write("top", "two")
+
+            let made = try await bench.run("file", #"{"action":"archive","paths":["in","top"],"to":"\#(name)"}"#)
+            let taken = try await bench.run("file", #"{"action":"extract","path":"\#(name)","to":"own"}"#)
+            try await bench.run("shell", #"{"script":"python3 -m \#(module) -e \#(name) python","directory":"."}"#)
+
+            #expect(made.integer("files") == 2 && taken.integer("files") == 2)
+            for folder in ["own", "python"] {
+                #expect(bench.text("\(folder)/in/deep/Müller.txt") == "one" && bench.text("\(folder)/top") == "two")
+            }
+        }
+    }
+
+    @Test(
+        arguments: [
+            ("echo a > a; tar cPf x.tar --transform s,a,../../jobs-not/a, a", "BAD_CONTENT"),
+            ("ln -s /etc a; tar cf x.tar a", "BAD_CONTENT"), ("echo no archive > x.tar", "BAD_CONTENT"),
+            ("head -c 3000000 /dev/zero > a; tar czf x.tar a", "TOO_LARGE"),
+        ])
+    func `a hostile archive is refused`(script: String, code: String) async throws {
+        try await Workbench.with { bench async throws in
+            try await bench.run("shell", #"{"script":"\#(script)","directory":"."}"#)
+
+            let failure = try await bench.failure(
+                "file",
+                #"{"action":"extract","path":"x.tar","to":"out","maxMegabytes":1}"#
+            )
+
+            #expect(failure.code == code)
+            #expect(Files.names(in: bench.outside) == [] && Files.names(in: "\(bench.folder)/out") == [])
+        }
+    }
+}

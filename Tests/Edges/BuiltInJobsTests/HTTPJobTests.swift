@@ -1,0 +1,146 @@
+import Foundation
+import JSON
+import ProcessKit
+import Testing
+
+@testable import BuiltInJobs
+
+/// Against `shop.py`.
+@Suite(.timeLimit(.minutes(2))) struct HTTPJobTests {
+    private static func withShop(
+        hosts: [String] = ["127.0.0.1"],
+        _ body: (Workbench, _ url: String) async throws -> Void
+    ) async throws {
+        try await Workbench.with(hosts: hosts) { bench async throws in
+            let (script, output) = (#filePath.replacing("HTTPJobTests.swift", with: "shop.py"), "\(bench.outside)/port")
+            let shop = try ChildProcess(["python3", script], input: .pipe, output: .file(output), errors: "/dev/null")
+            defer { shop.kill() }
+            let port = try await onOwnThread {
+                waitFor(seconds: 60) { Files.text(output).flatMap { Int($0.dropLast()) } }
+            }
+            try await body(bench, "http://127.0.0.1:\(try #require(port))")
+        }
+    }
+
+    private static func bearer(_ url: String) -> String {
+        #"{"type":"http","settings":{"url":"\#(url)/api","auth":"bearer"},"secrets":{"token":"s3cr3t"}}"#
+    }
+
+    @Test func `a request carries its query, body, login and the same key in every attempt`() async throws {
+        try await Self.withShop { bench, url async throws in
+            for number in 1...2 {
+                let attempt = try Workbench.attempt(number, connection: Self.bearer(url))
+
+                let result = try await bench.run(
+                    "http",
+                    #"{"url":"echo?a=1","query":{"b":"x+&y"},"body":{"n":1}}"#,
+                    attempt
+                )
+
+                let seen =
+                    #"{"method":"POST","query":{"a":"1","b":"x+&y"},"body":"{\"n\":1}","key":"5/6","login":"Bearer ***"}"#
+                #expect(result["body"].compact == seen)
+                #expect(attempt.wholeLog().map(\.text) == ["POST \(url)/api/echo: 200\n"])
+            }
+        }
+    }
+
+    @Test func `the status says whether to try again, and Retry-After when`() async throws {
+        try await Self.withShop { bench, url async throws in
+            let busy = try await bench.failure("http", #"{"url":"\#(url)/api/status?is=429&wait=7"}"#)
+            let down = try await bench.failure("http", #"{"url":"\#(url)/api/status?is=503"}"#)
+            let missing = try await bench.failure("http", #"{"url":"\#(url)/api/status?is=404"}"#)
+            let accepted = try await bench.run("http", #"{"url":"\#(url)/api/status?is=404","accept":[404]}"#)
+            let silent = try await bench.failure("http", #"{"url":"http://127.0.0.1:1/"}"#)
+
+            #expect(busy.code == "HTTP_429" && !busy.isFinal && busy.backoff == .seconds(7))
+            #expect(down.code == "HTTP_503" && (.seconds(3_400)...Duration.seconds(3_601)).contains(down.backoff))
+            #expect(missing.isFinal && missing.text.hasSuffix(#"404: "sorry""#))
+            #expect(accepted.integer("status") == 404)
+            #expect(silent.code == "NETWORK" && !silent.isFinal)
+        }
+    }
+
+    @Test func `pages are followed in four ways, into the result or a file`() async throws {
+        try await Self.withShop { bench, url async throws in
+            let start = #"{"url":"\#(url)/api/pages","paging":{"items":"data""#
+            for way in [
+                "", #","next":"more.url""#, #","next":"more.cursor","parameter":"page""#, #","parameter":"page""#,
+            ] {
+                #expect(try await bench.run("http", "\(start)\(way)}}")["body"].compact == "[1,2,3]", "\(way)")
+            }
+
+            let saved = try await bench.run("http", #"\#(start)},"saveTo":"all.jsonl"}"#)
+            try await bench.run("http", #"{"url":"\#(url)/api/pages?page=4","saveTo":"one.json"}"#)
+
+            #expect(saved.integer("count") == 3 && bench.text("all.jsonl") == "1\n2\n3\n")
+            #expect(bench.text("one.json")?.hasPrefix(#"{"data": []"#) == true)
+            #expect(try await bench.failure("http", #"\#(start),"maxPages":2}}"#).code == "TOO_LARGE")
+        }
+    }
+
+    @Test func `a token is fetched once, renewed when it is refused, and never shown`() async throws {
+        try await Self.withShop { bench, url async throws in
+            let settings = #""url":"\#(url)/api","auth":"oauth2","tokenUrl":"\#(url)/token","clientId":"thalweg""#
+            func attempt(_ secret: String) throws -> Attempt {
+                try Workbench.attempt(
+                    connection: #"{"type":"http","settings":{\#(settings)},"secrets":{"clientSecret":"\#(secret)"}}"#
+                )
+            }
+            func guarded() async throws -> String {
+                try await bench.run("http", #"{"url":"guarded"}"#, attempt("s3cr3t"))["body"].compact
+            }
+
+            let answers = [try await guarded(), try await guarded()]
+            try await bench.run("http", #"{"url":"\#(url)/revoke"}"#)
+
+            #expect(try await answers + [guarded()] == [1, 1, 3].map { #"[\#($0),"Bearer ***"]"# })
+            let refusal = try await bench.failure("http", #"{"url":"guarded"}"#, attempt("wrong"))
+            #expect(refusal.code == "LOGIN" && refusal.isFinal && refusal.text.contains("invalid_client"))
+        }
+    }
+
+    @Test func `a redirect leads only to allowed hosts, and takes no login to another`() async throws {
+        try await Self.withShop(hosts: ["127.0.0.1", "localhost"]) { bench, url async throws in
+            func moved(to target: String) async throws -> JSONValue {
+                let attempt = try Workbench.attempt(connection: Self.bearer(url))
+                return try await bench.run("http", #"{"url":"moved","query":{"to":"\#(target)"}}"#, attempt)["body"][
+                    "login"
+                ]
+            }
+
+            #expect(try await moved(to: "echo") == .string("Bearer ***"))
+            #expect(try await moved(to: url.replacing("127.0.0.1", with: "localhost")) == .null)
+            let refusal = await #expect(throws: JobFailure.self) { try await moved(to: "http://169.254.169.254/") }
+            #expect(refusal?.code == "NOT_ALLOWED")
+        }
+    }
+
+    @Test(
+        arguments: [
+            #""url":"http://other/""#, #""url":"../admin""#, #""url":"a/%2e%2E/%2e%2e/admin""#,
+            #""headers":{"Host":"other"}"#, #""headers":{"A":"b\r\nC: d"}"#, #""method":"CONNECT""#,
+        ])
+    func `a job cannot take a connection's login elsewhere`(member: String) async throws {
+        try await Workbench.with(hosts: ["*"]) { bench async throws in
+            let attempt = try Workbench.attempt(connection: Self.bearer("http://127.0.0.1:1"))
+
+            #expect(try await bench.failure("http", "{\(member)}", attempt).code == "INVALID")
+        }
+    }
+
+    @Test(
+        arguments: [
+            ("https://API.example.com/a", true), ("http://shop:8443", true), ("http://[::1]:80", true),
+            ("http://shop", false),
+            ("https://example.com", false), ("https://badexample.com", false),
+            ("https://a.example.com.evil.org", false),
+            ("https://a.example.com@evil.org", false), ("https://evil.org%2f.example.com", false),
+            ("http+unix://a.example.com", false), ("file:///etc/passwd", false),
+        ])
+    func `hosts go by their whole names`(address: String, isAllowed: Bool) {
+        let hosts = AllowedHosts(["*.example.com", "shop:8443", "[::1]"])
+
+        #expect((URL(string: address).flatMap { try? hosts.check($0) } != nil) == isAllowed)
+    }
+}

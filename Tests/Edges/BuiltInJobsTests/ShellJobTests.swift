@@ -1,0 +1,151 @@
+import Glibc
+import JSON
+import ProcessKit
+import Testing
+
+@testable import BuiltInJobs
+
+@Suite(.timeLimit(.minutes(2))) struct ShellJobTests {
+    /// Leaves the job's process group, its session and its parent, and takes no SIGTERM.
+    private static let daemon =
+        #"(setsid sh -c 'trap \"\" TERM; echo $$ > pid.new; mv pid.new pid; exec sleep 600' >/dev/null 2>&1 &); "#
+        + "until [ -e pid ]; do sleep 0.01; done"
+
+    private static func daemon(of bench: Workbench) async throws -> pid_t {
+        let path = "\(bench.folder)/pid"
+        let text = try await onOwnThread { waitFor(seconds: 60) { Files.text(path) } }
+        return try #require(text.flatMap { pid_t($0.dropLast()) })
+    }
+
+    @Test func `a script gets its input, arguments and key, and its outputs go to result and log`() async throws {
+        try await Workbench.with { bench async throws in
+            let attempt = try Workbench.attempt(2)
+            let script = #"cat; echo \"$1 $X $THALWEG_IDEMPOTENCY_KEY $THALWEG_ATTEMPT\"; echo oh >&2; echo 40% >&3"#
+            let with = #"{"script":"\#(script)","arguments":["a b"],"env":{"X":1},"input":"in\n","output":"lines"}"#
+
+            let result = try await bench.run("shell", with, attempt)
+
+            #expect(
+                result.compact == #"{"exitCode":0,"status":"ok","output":["in","a b 1 5/6 2"],"isOutputCut":false}"#
+            )
+            let log = attempt.wholeLog().map { "\($0.stream.rawValue) \($0.text)" }
+            #expect(log == ["OUTPUT in\na b 1 5/6 2\n", "ERRORS oh\n", "PROGRESS 40%\n"])
+        }
+    }
+
+    @Test func `a program has nothing of the runner's environment, and none of its descriptors`() async throws {
+        try await Workbench.with(commands: ["/usr/bin/"]) { bench async throws in
+            let variables = try await bench.run("shell", #"{"command":["env"],"output":"lines"}"#)["output"]
+            let open = try await bench.run("shell", #"{"command":["ls","/proc/self/fd"]}"#).text("output")
+
+            let names = variables.arrayValue?.compactMap { $0.stringValue?.prefix { $0 != "=" } }
+            #expect(names == ["HOME", "LANG", "PATH", "THALWEG_ATTEMPT", "THALWEG_IDEMPOTENCY_KEY"])
+            // The last one is the listing's own.
+            #expect(open == "0\n1\n2\n3\n4")
+        }
+    }
+
+    @Test func `input that is not read, and input larger than a pipe, hold nothing up`() async throws {
+        try await Workbench.with { bench async throws in
+            let input = String(repeating: "x", count: 1 << 20)
+            for (script, output) in [("echo no", "no"), ("wc -c", "1048576")] {
+                #expect(
+                    try await bench.run("shell", #"{"script":"\#(script)","input":"\#(input)"}"#).text("output")
+                        == output
+                )
+            }
+        }
+    }
+
+    @Test func `exit codes mean what the job says`() async throws {
+        try await Workbench.with { bench async throws in
+            func with(_ code: Int) -> String {
+                #"{"script":"echo why >&2; exit \#(code)","exitCodes":{"1":"warn","2":"fail"}}"#
+            }
+
+            #expect(try await bench.run("shell", with(1)).text("status") == "warn")
+            #expect(try await bench.failure("shell", with(2)).isFinal)
+            #expect(
+                try await bench.failure("shell", with(3))
+                    == JobFailure("EXIT_3", "the program ended with exit code 3: why")
+            )
+        }
+    }
+
+    @Test(
+        arguments: [
+            (#"{"command":["/usr/bin/id"]}"#, "NOT_ALLOWED"), (#"{"command":["id"]}"#, "NOT_ALLOWED"),
+            (#"{"script":"true"}"#, "NOT_ALLOWED"), (#"{"command":["/usr/sbin/../bin/id"]}"#, "NOT_ALLOWED"),
+            (#"{"command":["true"],"env":{"LD_PRELOAD":"/x.so"}}"#, "NOT_ALLOWED"),
+            (#"{"command":["true"],"directory":"/etc"}"#, "NOT_ALLOWED"),
+            (#"{"command":["/usr/sbin/none"]}"#, "NOT_STARTED"),
+            (#"{"command":["true"],"output":"json"}"#, "BAD_OUTPUT"), (#"{"command":"true"}"#, "INVALID"),
+            (#"{"command":["true","a\u0000b"]}"#, "INVALID"), (#"{"comand":["true"]}"#, "INVALID"), ("null", "INVALID"),
+        ])
+    func `only what is allowed is started`(with: String, code: String) async throws {
+        try await Workbench.with(commands: ["/usr/bin/true", "/usr/sbin/"]) { bench async throws in
+            try await bench.run("shell", #"{"command":["true"],"env":{"JOB_A":"b"},"directory":"."}"#)
+
+            #expect(try await bench.failure("shell", with).code == code)
+        }
+    }
+
+    @Test func `limits hold`() async throws {
+        try await Workbench.with { bench async throws in
+            let limits = #""limits":{"memoryMegabytes":512,"cpuSeconds":9,"fileMegabytes":1,"openFiles":20}"#
+
+            let shown = try await bench.run("shell", #"{"script":"ulimit -v; ulimit -t; ulimit -n",\#(limits)}"#)
+            let failure = try await bench.failure(
+                "shell",
+                #"{"script":"exec head -c 2000000 /dev/zero > big",\#(limits)}"#
+            )
+
+            #expect(shown.text("output") == "524288\n9\n20")
+            #expect(failure.code == "SIGNAL_25")
+        }
+    }
+
+    @Test func `a daemon does not outlive the program that started it`() async throws {
+        try await Workbench.with { bench async throws in
+            let attempt = try Workbench.attempt()
+
+            try await bench.run("shell", #"{"script":"\#(Self.daemon)","directory":"."}"#, attempt)
+
+            #expect(ChildProcess.stateLetter(try await Self.daemon(of: bench)) == nil)
+            #expect(attempt.wholeLog().last?.text == "Processes that the program left behind were killed.\n")
+        }
+    }
+
+    @Test(arguments: [true, false])
+    func `a program that is stopped may clean up, and one without a lease may not`(hasLease: Bool) async throws {
+        try await Workbench.with { bench async throws in
+            let attempt = try Workbench.attempt()
+            let script = "trap 'touch cleaned; exit 1' TERM; \(Self.daemon); touch ready; while :; do sleep 0.05; done"
+            async let failure = bench.failure("shell", #"{"script":"\#(script)","directory":"."}"#, attempt)
+            let daemon = try await Self.daemon(of: bench)
+
+            if hasLease { attempt.stop() } else { attempt.endLease() }
+
+            #expect(try await failure.code == (hasLease ? "EXIT_1" : "STOPPED"))
+            #expect(bench.names.contains("cleaned") == hasLease)
+            #expect(ChildProcess.stateLetter(daemon) == nil)
+        }
+    }
+
+    @Test func `a secret reaches the program, and neither result, log nor error`() async throws {
+        try await Workbench.with { bench async throws in
+            let connection = #"{"type":"plain","settings":{"user":"ada"},"secrets":{"password":"s3cr3t word"}}"#
+            let (good, bad) = (
+                try Workbench.attempt(connection: connection), try Workbench.attempt(connection: connection)
+            )
+            let script = #"echo $CONNECTION_USER ${#CONNECTION_PASSWORD} $CONNECTION_PASSWORD | tee /dev/stderr"#
+
+            let result = try await bench.run("shell", #"{"script":"\#(script)"}"#, good)
+            let failure = try await bench.failure("shell", #"{"script":"\#(script); false"}"#, bad)
+
+            #expect(result.text("output") == "ada 11 ***")
+            #expect(good.wholeLog().map(\.text) == ["ada 11 ***\n", "ada 11 ***\n"])
+            #expect(failure.text.hasSuffix(": ada 11 ***"))
+        }
+    }
+}

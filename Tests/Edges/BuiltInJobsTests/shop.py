@@ -1,0 +1,64 @@
+"""A web service for the tests of HTTP jobs. It prints its port, and ends with its input."""
+import base64
+import email.utils
+import json
+import sys
+import threading
+import time
+import urllib.parse
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+tokens = []
+refused = set()
+
+
+class Shop(BaseHTTPRequestHandler):
+    def answer(self, status, body=None, **headers):
+        data = json.dumps(body).encode()
+        self.send_response(status)
+        for name, value in (headers | {"Content_Type": "application/json", "Content_Length": len(data)}).items():
+            self.send_header(name.replace("_", "-"), value)
+        self.end_headers()
+        self.wfile.write(data)
+
+    def do_GET(self):
+        url = urllib.parse.urlsplit(self.path)
+        query = dict(urllib.parse.parse_qsl(url.query))
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+        login = self.headers.get("Authorization")
+        page = int(query.get("page", 1))
+        if url.path == "/token":
+            if login != "Basic " + base64.b64encode(b"thalweg:s3cr3t").decode() or "client_credentials" not in body:
+                return self.answer(401, {"error": "invalid_client"})
+            tokens.append(f"token-{len(tokens) + 1}")
+            self.answer(200, {"access_token": tokens[-1], "expires_in": 3600})
+        elif url.path == "/api/guarded":
+            self.answer(200 if login == f"Bearer {tokens[-1]}" else 401, [len(tokens), login])
+        elif url.path == "/revoke":
+            tokens.append("another")
+            self.answer(200)
+        elif url.path == "/api/status":
+            date = email.utils.formatdate(time.time() + 3600, usegmt=True)
+            self.answer(int(query["is"]), "sorry", Retry_After=query.get("wait", date))
+        elif url.path == "/api/moved":
+            self.answer(302, Location=query["to"])
+        elif url.path == "/api/pages":
+            # The second page is refused once.
+            if page == 2 and self.path not in refused:
+                refused.add(self.path)
+                return self.answer(429, Retry_After=0)
+            following = f"pages?page={page + 1}" if page < 3 else None
+            link = {"Link": f'<pages>; rel="first", <{following}>; rel="next"'} if following else {}
+            more = {"url": following, "cursor": following and page + 1}
+            self.answer(200, {"data": [page] if page <= 3 else [], "more": more}, **link)
+        else:
+            key = self.headers.get("Idempotency-Key")
+            self.answer(200, {"method": self.command, "query": query, "body": body, "key": key, "login": login})
+
+    do_POST = do_GET
+
+
+server = ThreadingHTTPServer(("127.0.0.1", 0), Shop)
+threading.Thread(target=server.serve_forever, daemon=True).start()
+print(server.server_port, flush=True)
+sys.stdin.read()
