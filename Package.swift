@@ -90,6 +90,9 @@ let package = Package(
         // Loads libcurl when it is needed, and makes its calls, which take variable arguments.
         .target(name: "CCurl", path: "Sources/CLibraries/CCurl"),
 
+        // What built-in jobs need of the system: a keeper for their processes, and libarchive, loaded when needed.
+        .target(name: "CJobs", path: "Sources/CLibraries/CJobs"),
+
         // The console's pages, as bytes.
         .target(name: "CConsoleSite", path: "Sources/CLibraries/CConsoleSite"),
 
@@ -152,10 +155,17 @@ let package = Package(
         .target(
             name: "InstalledModules",
             dependencies: [
-                "Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Schedules", "StateMachine",
+                "Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Runners", "Schedules",
+                "StateMachine",
             ],
             path: "Sources/Modules/InstalledModules",
             swiftSettings: optimised
+        ),
+        .target(
+            name: "Runners",
+            dependencies: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"],
+            path: "Sources/Modules/Runners",
+            swiftSettings: settings
         ),
         .target(
             name: "Comparison",
@@ -214,6 +224,15 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "BuiltInJobs",
+            dependencies: [
+                "CExpat", "CJobs", "COpenSSL", "FEEL", "Hashing", "JSON", "ProcessKit", nioCore, nioHTTP1,
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+            ],
+            path: "Sources/Edges/BuiltInJobs",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Channels",
             dependencies: [
                 "Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON",
@@ -239,7 +258,8 @@ let package = Package(
         .target(
             name: "CommandLineClient",
             dependencies: [
-                "BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
+                "BPMNParsing", "BuiltInJobs", "ClusterCertificates", "FEEL", "JSON", "ProcessKit", argumentParser,
+                nioCore, nioHTTP1, nioPosix,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nioSSL, yams,
                 .product(name: "Subprocess", package: "swift-subprocess"),
@@ -279,9 +299,8 @@ let package = Package(
             name: "HTTPAPI",
             dependencies: [
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
-                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle,
-                logging, nioCore, nioHTTP1, nioPosix, nioSSL,
-                "Schedules",
+                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners", "Schedules",
+                hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
                 .product(name: "NIOHTTP2", package: "swift-nio-http2"),
                 .product(name: "NIOTLS", package: "swift-nio"),
             ],
@@ -407,7 +426,8 @@ let package = Package(
             name: "ProcessEngineTests",
             dependencies: [
                 "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "Identity",
-                "InstalledModules", "ProcessEngine", "Randomness", "Records", "SQLite", "Schedules", "StateStore",
+                "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules",
+                "StateStore",
             ],
             path: "Tests/Modules/ProcessEngineTests",
             exclude: ["Golden", "Models"],
@@ -490,6 +510,13 @@ let package = Package(
             name: "HealthTests",
             dependencies: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"],
             path: "Tests/Cores/HealthTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "BuiltInJobsTests",
+            dependencies: ["BuiltInJobs", "FEEL", "JSON", "ProcessKit"],
+            path: "Tests/Edges/BuiltInJobsTests",
+            exclude: ["shop.py"],
             swiftSettings: settings
         ),
         .testTarget(
@@ -606,7 +633,8 @@ let package = Package(
             name: "StateStoreTests",
             dependencies: [
                 "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "PlainState",
-                "ProcessEngine", "Randomness", "Records", "SQLite", "Schedules", "SimulatedDisk", "StateStore",
+                "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules", "SimulatedDisk",
+                "StateStore",
             ],
             path: "Tests/Edges/StateStoreTests",
             swiftSettings: settings

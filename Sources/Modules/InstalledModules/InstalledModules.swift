@@ -3,12 +3,13 @@ import ClusterState
 package import Identifiers
 import Identity
 package import ProcessEngine
+import Runners
 import Schedules
 package import StateMachine
 
 extension Catalogue {
     /// The modules of this server. A new one gets its place here, and its runtime, if it has one, below.
-    package static let installed = Catalogue([.processEngine, .clusterState, .alarms, .identity, .schedules])
+    package static let installed = Catalogue([.processEngine, .clusterState, .alarms, .identity, .schedules, .runners])
 }
 
 extension GroupMachine {
@@ -19,7 +20,7 @@ extension GroupMachine {
             environment.observer = ScheduledInstances()
             others.append(Scheduler(engine: ScheduledInstances(), rules: environment.timeZoneRules))
         }
-        let runtimes: [any ModuleRuntime] = [Engine(environment: environment), ClusterState()]
+        let runtimes: [any ModuleRuntime] = [Engine(environment: environment), ClusterState(), RunnerUpkeep()]
         self.init(group: group, catalogue: catalogue, runtimes: runtimes + others)
     }
 }

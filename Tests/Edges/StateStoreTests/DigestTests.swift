@@ -5,6 +5,7 @@ import Identifiers
 import Identity
 import Randomness
 import Records
+import Runners
 import SQLite
 import Schedules
 import Testing
@@ -517,4 +518,7 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(CalendarRecord.blank)
     try state.insert(RunRecord.blank)
     try state.insert(DeliveryRecord.blank)
+    try state.insert(JobLogRecord.blank)
+    try state.insert(ConnectionRecord.blank)
+    try state.insert(LockRecord.blank)
 }

@@ -398,9 +398,10 @@ enum CodingSamples {
         deployment: answers[1].deployment
     )
 
-    static let events: [(name: String, event: Event)] = (instructions + kinds + batches + deliveries + schedules).map {
-        ($0.name, Event($0.event))
-    }
+    static let events: [(name: String, event: Event)] =
+        (instructions + kinds + batches + deliveries + schedules + runnerEvents).map {
+            ($0.name, Event($0.event))
+        }
 
     private static let deliveries: [(name: String, event: any EventKind)] = [
         (

@@ -1,6 +1,7 @@
 import Gateway
 import Identity
 import ProcessEngine
+import Runners
 import Schedules
 
 /// Queries as one caller sees them. Searches leave out what the caller may not read; a row of another tenant is not
@@ -102,6 +103,10 @@ struct VisibleQueries: QueryGateway {
         case .userTask: return self.tasks()
         case .schedule, .scheduleRun: return self.processes(.readInstance, view)
         case .calendar: return self.access.allowsSome(.readInstance) ? [] : [Self.nothing]
+        case .jobLog: return self.processes(.readInstance, view)
+        case .lock: return self.access.allows(.readInstance) ? [] : [Self.nothing]
+        case .connection where self.access.allows(.updateSystem): return []
+        case .connection: return Self.oneOf(self.access.resources(.listConnection), "name", view)
         case .processInstance, .elementInstance, .job, .incident, .variable, .timer, .messageSubscription,
             .correlatedSubscription, .signalSubscription, .conditionSubscription:
             return self.processes(.readInstance, view) + (self.itemPermission.map { self.processes($0, view) } ?? [])
