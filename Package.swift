@@ -205,6 +205,12 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "Bundles",
+            dependencies: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", yams],
+            path: "Sources/Edges/Bundles",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Channels",
             dependencies: [
                 "Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON",
@@ -230,6 +236,7 @@ let package = Package(
         .target(
             name: "CommandLineClient",
             dependencies: [
+                "BPMNModel", "Bundles",
                 "BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nioSSL,
@@ -263,6 +270,7 @@ let package = Package(
         .target(
             name: "HTTPAPI",
             dependencies: [
+                "BPMNModel", "BPMNParsing", "Bundles",
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
                 "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", hummingbirdCore, lifecycle,
                 logging, nioCore, nioHTTP1, nioPosix, nioSSL,
@@ -390,7 +398,7 @@ let package = Package(
         .testTarget(
             name: "ProcessEngineTests",
             dependencies: [
-                "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "Identity",
+                "Alarms", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers", "Identity",
                 "InstalledModules", "ProcessEngine", "Randomness", "Records", "SQLite", "StateStore",
             ],
             path: "Tests/Modules/ProcessEngineTests",
@@ -402,6 +410,12 @@ let package = Package(
             dependencies: ["BPMNModel", "BPMNParsing", "Randomness"],
             path: "Tests/Edges/BPMNParsingTests",
             exclude: ["Models"],
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "BundlesTests",
+            dependencies: ["BPMNParsing", "Bundles"],
+            path: "Tests/Edges/BundlesTests",
             swiftSettings: settings
         ),
         .testTarget(
@@ -434,7 +448,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "Authentication", "Identity",
+                "Authentication", "Bundles", "Identity",
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL",
                 "HTTPAPI", "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
                 "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,

@@ -7,6 +7,7 @@ package struct JobDefinition: Hashable, Sendable {
     package var headers: [TaskHeader]
     /// Headers whose values are known only when the job is made.
     package var settings: [JobSetting]
+    package var policy: JobPolicy?
 
     package init(
         type: ModelExpression,
@@ -276,6 +277,24 @@ package struct Element: Hashable, Sendable {
         set { change { $0.completionQuantity = newValue } }
     }
 
+    /// The one local variable that gets what the element ends with, as an object; on an event, the error it catches.
+    package var resultVariable: String? {
+        get { rare?.fields.resultVariable }
+        set { change { $0.resultVariable = newValue } }
+    }
+
+    /// What a process is started with.
+    package var inputs: [ProcessInput] {
+        get { rare?.fields.inputs ?? [] }
+        set { change { $0.inputs = newValue } }
+    }
+
+    /// Whether, in this process, what had completed inside an interrupted sub-process can still be undone.
+    package var undoesInterrupted: Bool {
+        get { rare?.fields.undoesInterrupted ?? false }
+        set { change { $0.undoesInterrupted = newValue } }
+    }
+
     private mutating func change(_ body: (inout RareParts.Fields) -> Void) {
         var fields = rare?.fields ?? RareParts.Fields()
         body(&fields)
@@ -301,6 +320,9 @@ private final class RareParts: Hashable, Sendable {
         var furtherEvents: [EventDefinition] = []
         var startQuantity: Int32 = 1
         var completionQuantity: Int32 = 1
+        var resultVariable: String?
+        var inputs: [ProcessInput] = []
+        var undoesInterrupted = false
     }
 
     let fields: Fields

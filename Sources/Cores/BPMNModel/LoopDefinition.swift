@@ -12,6 +12,8 @@ package struct LoopDefinition: Hashable, Sendable {
     package var repetition: Repetition
     /// Whether one inner instance ends before the next begins.
     package var isSequential: Bool
+    /// How many inner instances of a parallel loop are active at most; nil for all.
+    package var concurrency: Int32?
     /// The local variable that has the item.
     package var inputElement: String?
     package var output: LoopOutput?

@@ -7,7 +7,8 @@ package struct BPMNModelReader: ModelReader {
     package init() {}
 
     package func models(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
-        guard resourceName.hasSuffix(".bpmn") || resourceName.hasSuffix(".xml") else {
+        guard resourceName.hasSuffix(".bpmn") || resourceName.hasSuffix(".xml") || BundleFile.isNamed(resourceName)
+        else {
             throw Rejection(
                 .invalidArgument,
                 "Expected a BPMN file with the ending .bpmn, but got '\(resourceName)': "

@@ -14,6 +14,9 @@ package struct BPMNResource: Hashable, Sendable {
 
 /// Reads BPMN 2.0 models in the `zeebe` dialect. Pure: the same bytes give the same model or the same findings.
 package struct BPMNParser {
+    /// Whether text can stand as a variable's name in an expression.
+    package static func isVariableName(_ text: String) -> Bool { ModelBuilder.isVariableName(text[...]) }
+
     /// Parses and checks a whole file.
     /// - Parameters:
     ///   - bytes: the file as it was saved, in UTF-8, UTF-16 or a single-byte encoding (`SingleByteEncoding`).

@@ -1,14 +1,14 @@
 /// Keeps what is found, up to a limit, and hands it out in file order.
-struct FindingCollector {
+package struct FindingCollector {
     let limit: Int
     private var findings: [ValidationFinding] = []
     private var omittedCount = 0
 
-    init(limit: Int) {
+    package init(limit: Int) {
         self.limit = limit
     }
 
-    mutating func add(_ finding: ValidationFinding) {
+    package mutating func add(_ finding: ValidationFinding) {
         if self.findings.count < self.limit {
             self.findings.append(finding)
         } else {
@@ -17,7 +17,7 @@ struct FindingCollector {
     }
 
     /// - Returns: nil when nothing was found.
-    func error() -> BPMNError? {
+    package func error() -> BPMNError? {
         if self.findings.isEmpty { return nil }
         let sorted = self.findings.enumerated().sorted { left, right in
             (left.element.line, left.element.column, left.offset)

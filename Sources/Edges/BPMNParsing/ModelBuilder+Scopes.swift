@@ -36,6 +36,7 @@ extension ModelBuilder {
         var context = ElementContext(node: node, element: process, place: .process, extensions: extensions)
         self.readListeners(of: &context)
         context.element.jobPriority = self.readJobPriority(context)
+        self.readAdditions(of: &context)
         self.append(context.element, node: node)
 
         var scopes = [OpenScope(element: 0, node: node)]
@@ -108,6 +109,7 @@ extension ModelBuilder {
         if self.draft.elements[scope].kind == .adHocSubProcess { context.element.notes = self.notes(of: node) }
         self.readListeners(of: &context)
         context.element.jobPriority = self.readJobPriority(context)
+        self.readAdditions(of: &context)
         let index = self.append(context.element, node: node)
         self.draft.elements[scope].children.append(index)
         if context.isIncomplete {

@@ -1,3 +1,5 @@
+import BPMNModel
+
 /// The rules a model file is checked against. The raw value is the stable id that users and documentation see.
 package enum ValidationRule: String, Hashable, Sendable, CaseIterable {
     case xmlNotWellFormed = "xml-not-well-formed"
@@ -94,6 +96,14 @@ package enum ValidationRule: String, Hashable, Sendable, CaseIterable {
     case mappingTarget = "mapping-target"
     case versionTag = "version-tag"
     case feelSyntax = "feel-syntax"
+    case thalwegExtension = "thalweg-extension"
+
+    case yamlNotWellFormed = "yaml-not-well-formed"
+    case bundleTooLarge = "bundle-too-large"
+    case bundleKey = "bundle-key"
+    case bundleValue = "bundle-value"
+    case bundleName = "bundle-name"
+    case bundleFlow = "bundle-flow"
 }
 
 /// One thing that is wrong with a model file: where, what, and what to do.
@@ -157,7 +167,8 @@ package struct BPMNError: Error, Hashable, CustomStringConvertible {
         let total = self.findings.count + self.omittedCount
         let name = self.findings.first?.resourceName ?? ""
         let noun = total == 1 ? "finding" : "findings"
-        var lines = ["Expected a valid BPMN model in \(quoted(name)), but got \(total) \(noun):"]
+        let kind = BundleFile.isNamed(name) ? "bundle" : "BPMN model"
+        var lines = ["Expected a valid \(kind) in \(quoted(name)), but got \(total) \(noun):"]
         for finding in self.findings.prefix(Self.describedCount) {
             lines.append("- \(finding.description)")
         }
@@ -170,12 +181,12 @@ package struct BPMNError: Error, Hashable, CustomStringConvertible {
 }
 
 /// Text of a file as it is shown in findings: short, on one line, in quotes.
-func quoted(_ text: String) -> String {
+package func quoted(_ text: String) -> String {
     "'" + shown(text, limit: 120) + "'"
 }
 
 /// Text of a file without anything that could break a line, or the reader's trust in it, cut to a number of characters.
-func shown(_ text: String, limit: Int) -> String {
+package func shown(_ text: String, limit: Int) -> String {
     var result = ""
     for (position, scalar) in text.unicodeScalars.enumerated() {
         if position == limit { return result + "…" }

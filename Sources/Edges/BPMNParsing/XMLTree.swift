@@ -8,11 +8,13 @@ struct XMLPosition: Hashable {
 enum XMLNamespace {
     case bpmn
     case zeebe
+    case thalweg
 
     init?(uri: Substring) {
         switch uri {
         case "http://www.omg.org/spec/BPMN/20100524/MODEL": self = .bpmn
         case "http://camunda.org/schema/zeebe/1.0": self = .zeebe
+        case "urn:thalweg:bpmn:1": self = .thalweg
         default: return nil
         }
     }

@@ -14,6 +14,7 @@ package enum ClientCommands {
             AlarmsCommand.self,
             LintCommand.self,
             DeployCommand.self,
+            BundleCommand.self,
             ProcessesCommand.self,
             DeleteCommand.self,
             StartCommand.self,

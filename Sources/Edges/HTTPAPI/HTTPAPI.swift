@@ -82,7 +82,7 @@ package enum HTTPAPI {
             + ConditionRoutes.routes + IncidentRoutes.routes + InstanceChangeRoutes.routes + ResourceRoutes.routes
             + InstanceViewRoutes.routes + ElementStatisticsRoutes.routes + WaitStateRoutes.routes
             + ExpressionRoutes.routes + BatchRoutes.routes + AlarmRoutes.routes + NodeRoutes.routes
-            + BackupRoutes.routes + SettingRoutes.routes
+            + BackupRoutes.routes + SettingRoutes.routes + BundleRoutes.routes
             + VariableRoutes.routes + UserTaskRoutes.routes + ClusterRoutes.routes + AdministrationRoutes.routes
             + PlacementRoutes.routes
             + ComparisonRoutes.routes + QuarantineRoutes.routes + OperationRoutes.routes + UnsupportedRoutes.routes

@@ -98,6 +98,8 @@ enum Project {
             isPure: true
         ),
         "BPMNParsing": Rule(ours: ["BPMNModel", "CExpat", "FEEL"], isPure: true),
+        // Compiles bundles to models. It reads YAML with the library in C that Yams brings.
+        "Bundles": Rule(ours: ["BPMNModel", "BPMNParsing", "FEEL", "JSON"], others: ["CYaml"], isPure: true),
         // What is asked of members whose states are compared, and what follows from their answers.
         "Comparison": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
         "Gateway": Rule(
@@ -138,6 +140,7 @@ enum Project {
         "Fleet": Rule(ours: ["JSON"], others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "HTTPAPI": Rule(
             ours: [
+                "BPMNModel", "BPMNParsing", "Bundles",
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
                 "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine",
             ],
@@ -148,7 +151,7 @@ enum Project {
         ),
         // Models are checked without a server, by the same code.
         "CommandLineClient": Rule(
-            ours: ["BPMNParsing", "ClusterCertificates", "JSON", "ProcessKit"],
+            ours: ["BPMNModel", "BPMNParsing", "Bundles", "ClusterCertificates", "JSON", "ProcessKit"],
             others: [
                 "ArgumentParser", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Subprocess",
                 "SystemPackage",
@@ -218,10 +221,9 @@ enum Project {
         let rooms = pureRooms.union(["CLibraries", "Drivers", "Edges", "Kits", "Tools"])
         for file in try Project.files(in: "Sources") {
             #expect(rooms.contains(file.room), "\(file.path)")
-            // The one exception reads XML with a library in C.
-            guard let rule = Self.rules[file.target], !["BPMNParsing", "Linearizability"].contains(file.target) else {
-                continue
-            }
+            // The first two read XML and YAML with libraries in C.
+            let exceptions = ["BPMNParsing", "Bundles", "Linearizability"]
+            guard let rule = Self.rules[file.target], !exceptions.contains(file.target) else { continue }
             #expect(rule.isPure == pureRooms.contains(file.room), "\(file.path)")
         }
     }

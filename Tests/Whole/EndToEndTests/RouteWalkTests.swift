@@ -9,6 +9,7 @@ import Testing
 /// Every route there is, asked about things that exist by those who must get nothing.
 @Suite(.timeLimit(.minutes(3))) struct RouteWalkTests {
     private static let open: Set = [
+        "GET /thalweg/v1/bundles/schema.json",
         "GET /thalweg/v1/live", "GET /thalweg/v1/ready", "GET /v2/status", "POST /v2/setup/user",
         "POST /thalweg/v1/session", "GET /", "HEAD /", "GET /assets/{version}/{file}", "HEAD /assets/{version}/{file}",
         "GET /assets/{version}/{folder}/{file}", "HEAD /assets/{version}/{folder}/{file}",

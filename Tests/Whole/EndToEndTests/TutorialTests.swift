@@ -2,27 +2,25 @@ import Foundation
 import ProcessKit
 import Testing
 
-/// The commands of the README's tutorial, as they stand there.
+/// The commands of the tutorials, as they stand there.
 @Suite
 struct TutorialTests {
-    /// The commands between the two marks of the README; nil when there is no such text.
-    private static let script: String? = {
-        guard let bytes = FileManager.default.contents(atPath: "\(Locations.package)/README.md") else { return nil }
-        let text = String(decoding: bytes, as: UTF8.self)
-        guard let start = text.range(of: "<!-- tutorial:begin -->"),
-            let end = text.range(of: "<!-- tutorial:end -->", range: start.upperBound..<text.endIndex)
-        else { return nil }
+    /// The lines of the blocks in one language between the two marks of a page.
+    private static func lines(in language: String, of page: String) throws -> [Substring] {
+        let text = try String(contentsOfFile: "\(Locations.package)/\(page)", encoding: .utf8)
+        let start = try #require(text.range(of: "<!-- tutorial:begin -->"))
+        let end = try #require(text.range(of: "<!-- tutorial:end -->", range: start.upperBound..<text.endIndex))
         var lines: [Substring] = []
         var isCode = false
         for line in text[start.upperBound..<end.lowerBound].split(separator: "\n", omittingEmptySubsequences: false) {
             if line.hasPrefix("```") {
-                isCode = !isCode && line.hasPrefix("```sh")
+                isCode = !isCode && line.hasPrefix("```" + language)
             } else if isCode {
                 lines.append(line)
             }
         }
-        return lines.isEmpty ? nil : lines.joined(separator: "\n") + "\n"
-    }()
+        return lines
+    }
 
     /// Whether a network of one's own can be had, in which the tutorial's fixed port is surely free.
     private static let hasOwnNetwork: Bool = {
@@ -31,12 +29,12 @@ struct TutorialTests {
     }()
 
     @Test(
-        .enabled(if: Self.script != nil, "README.md has no tutorial"),
         .enabled(if: Self.hasOwnNetwork, "a network namespace needs root"),
-        .timeLimit(.minutes(3))
+        .timeLimit(.minutes(3)),
+        arguments: ["README.md", "docs/bundles.md"]
     )
-    func `the tutorial of the README works literally`() async throws {
-        let script = try #require(Self.script)
+    func `a tutorial works literally, and prints what it says`(page: String) async throws {
+        let script = try Self.lines(in: "sh", of: page).joined(separator: "\n") + "\n"
         let folder = try Locations.temporaryFolder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         // The reader stands in the cloned repository; the server's data must not stay there.
@@ -65,5 +63,8 @@ struct TutorialTests {
 
         #expect(result.ending == .exited(0), "\(result)")
         #expect(result.output.contains("COMPLETED"), "\(result)")
+        for line in try Self.lines(in: "text", of: page) {
+            #expect((result.output + result.errors).contains(line), "\(line) in \(result)")
+        }
     }
 }

@@ -5,7 +5,7 @@ import JSON
 struct DeployCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "deploy",
-        abstract: "Deploy process models and the files that their jobs link to.",
+        abstract: "Deploy process models, bundles, and the files that their jobs link to.",
         discussion: """
             All files become one deployment: either every file is accepted or none is. A model that is unchanged since \
             its last deployment keeps its version.
@@ -18,7 +18,10 @@ struct DeployCommand: AsyncParsableCommand {
             """
     )
 
-    @Argument(help: ArgumentHelp("Models (.bpmn) and linked resources.", valueName: "file"), completion: .file())
+    @Argument(
+        help: ArgumentHelp("Models (.bpmn), bundles (.bundle.yaml) and linked resources.", valueName: "file"),
+        completion: .file()
+    )
     var files: [String]
 
     @OptionGroup var common: CommonOptions

@@ -1,12 +1,14 @@
 import ArgumentParser
+import BPMNModel
 import BPMNParsing
+import Bundles
 import JSON
 
 /// `lint`: checks models as a deployment does, without a server.
 struct LintCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lint",
-        abstract: "Check process models without a server.",
+        abstract: "Check process models and bundles without a server.",
         discussion: """
             Finds what a deployment would refuse: each finding is one line with file, line, element and reason. What \
             belongs to no element has a dash in its place. The exit code is 1 if there is any finding.
@@ -20,18 +22,20 @@ struct LintCommand: ParsableCommand {
             """
     )
 
-    @Argument(help: ArgumentHelp("Models to check (.bpmn).", valueName: "file"), completion: .file())
+    @Argument(help: ArgumentHelp("Models (.bpmn) and bundles (.bundle.yaml).", valueName: "file"), completion: .file())
     var files: [String]
 
     @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
     var isJSON = false
 
-    func run() throws {
+    func run() throws { try Self.check(self.files, isJSON: self.isJSON) }
+
+    static func check(_ files: [String], isJSON: Bool) throws {
         var count = 0
-        try ClientCommands.readingFiles(isJSON: self.isJSON) {
-            for file in self.files {
+        try ClientCommands.readingFiles(isJSON: isJSON) {
+            for file in files {
                 let content = try FileContents.read(file, limit: FileContents.deploymentBytesLimit)
-                let lines = Self.lines(for: content, of: file, isJSON: self.isJSON)
+                let lines = Self.lines(for: content, of: file, isJSON: isJSON)
                 count += lines.count
                 try Console.lines(lines)
             }
@@ -42,7 +46,11 @@ struct LintCommand: ParsableCommand {
     /// What is wrong with one file, a line each.
     static func lines(for content: [UInt8], of file: String, isJSON: Bool) -> [String] {
         do {
-            _ = try BPMNParser.parse(content, resourceName: file)
+            if BundleFile.isNamed(file) {
+                _ = try CompiledBundle.compile(content, fileName: file)
+            } else {
+                _ = try BPMNParser.parse(content, resourceName: file)
+            }
             return []
         } catch {
             var lines = error.findings.map { isJSON ? Self.document($0, file).compactText : Self.line($0, file) }

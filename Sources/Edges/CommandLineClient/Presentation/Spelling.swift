@@ -1,17 +1,11 @@
 import ArgumentParser
+import BPMNParsing
 
 /// Guesses what a mistyped word was meant to be.
 enum Spelling {
     /// A question for the user; nil if no word is near.
     static func hint(for word: String, among words: [String]) -> String? {
-        let typed = Array(word.lowercased().utf8.prefix(64))
-        let ranked = words.map { candidate -> (word: String, edits: Int) in
-            let edits = Array(candidate.utf8).difference(from: typed).count
-            return (candidate, typed.count > 2 && candidate.utf8.starts(with: typed) ? min(edits, 2) : edits)
-        }
-        guard let least = ranked.map(\.edits).min(), least <= max(2, typed.count / 2) else { return nil }
-        return "Did you mean " + ranked.filter { $0.edits == least }.map { "'\($0.word)'" }.joined(separator: " or ")
-            + "?"
+        NearestWord.hint(for: word, among: words)
     }
 
     /// What to say about the first of these arguments that should name a command and does not; nil if there is none.

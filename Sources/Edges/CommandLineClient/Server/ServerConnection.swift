@@ -57,13 +57,16 @@ struct ServerConnection: Sendable {
     /// Sends the request, again while the server answers 503 (at most ``RetryDelay/requestAttemptLimit`` times, begun
     /// within ``RetryDelay/requestTimeLimit``), and returns the answer's JSON (null when it has no body).
     @discardableResult
-    func send(_ request: APIRequest) async throws -> JSONValue {
+    func send(_ request: APIRequest) async throws -> JSONValue { try await self.response(to: request).document() }
+
+    /// The same for an answer of any kind.
+    func response(to request: APIRequest) async throws -> ServerResponse {
         var attempt = 1
         let deadline = ContinuousClock.now + RetryDelay.requestTimeLimit
         while true {
             let response = try await self.exchange(request)
             switch ResponseJudgement(response, to: request) {
-            case .success: return try response.document()
+            case .success: return response
             case .failure(let failure): throw failure
             case .retry(let failure):
                 // A few times in any case: the time may have passed because this machine is busy.

@@ -2,7 +2,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Deployments of models.
+/// Deployments of models and bundles.
 enum DeploymentRoutes {
     private static let nameLengthLimit = 1024
     private static let resourceLimit = 500
@@ -31,6 +31,7 @@ enum DeploymentRoutes {
             throw Problem.invalid("Expected 1 to \(Self.resourceLimit) resources, but got \(resources.count)")
         }
         try await call.checkQuota(of: tenantID, startsInstance: false)
+        resources = try BundleRoutes.compiled(resources)
         let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         return Self.response(deployment)

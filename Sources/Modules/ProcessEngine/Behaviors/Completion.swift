@@ -16,7 +16,9 @@ extension Execution {
     /// Completes an element with a result: with output mappings it stays local and only what is mapped leaves, without
     /// them it propagates (camunda8.md, section 2.3).
     func complete(_ active: ActiveElement, result: VariableDocument) throws {
-        if !result.isEmpty {
+        if let name = active.element.resultVariable {
+            try setLocal(name, VariableConversion.object(result), scope: active.key, instance: active.instance.key)
+        } else if !result.isEmpty {
             let chain = try scopeChain(active.record)
             if active.element.outputMappings.isEmpty {
                 try propagateAll(result, chain: chain[...], instance: active.instance.key)
@@ -194,8 +196,10 @@ extension Execution {
         let active = try located(scope)
         let hasWaitingGateways = active.instance.process.synchronizingGateways[active.index] != nil
         let isInTurns = scope.kind == .adHocSubProcess && active.element.adHoc?.isSequential ?? false
-        guard scope.activeChildren <= 0 || hasWaitingGateways || isInTurns else { return }
+        let isBounded = scope.kind == .multiInstanceBody && active.element.loop?.concurrency != nil
+        guard scope.activeChildren <= 0 || hasWaitingGateways || isInTurns || isBounded else { return }
         guard !active.instance.isSuspended else { return hold(.childEnded(scope: scope.key), of: active.instance) }
+        if isBounded, try continuesLoop(active) { return }
         if isInTurns, try beginNextInTurn(of: active) { return }
         if try passSynchronizingGateway(in: active) { return }
         guard scope.activeChildren <= 0 else { return }

@@ -1,4 +1,5 @@
 import BPMNModel
+import JSON
 
 /// What is thrown outwards until an event catches its code.
 enum ThrownKind {
@@ -34,17 +35,30 @@ extension Execution {
         return nil
     }
 
+    /// Whether an error of a job would be caught.
+    func isCaught(_ code: String, from origin: ActiveElement) throws -> Bool {
+        try catchingEvent(.error, code: code, from: origin, includingOrigin: true) != nil
+    }
+
     /// Goes on at the event that catches an error.
     ///
     /// - Returns: whether there is one.
     func throwError(
         code: String,
+        message: String = "",
         variables: VariableDocument,
         from origin: ActiveElement,
         includingOrigin: Bool
     ) throws -> Bool {
         guard let caught = try catchingEvent(.error, code: code, from: origin, includingOrigin: includingOrigin) else {
             return false
+        }
+        var variables = variables
+        if let name = caught.host.model.elements[caught.event].resultVariable {
+            let error =
+                ErrorDescription.passedOn(in: variables, code: code)?.serialized()
+                ?? ErrorDescription.json(code: code, message: message, step: origin.element.id, details: variables)
+            variables = VariableDocument([.init(name: name, value: error)])
         }
         try trigger(caught.event, host: caught.host, variables: variables)
         return true
@@ -88,5 +102,28 @@ extension ThrownKind {
         case (.escalation, .escalation(let definition)): .some(definition.code)
         default: nil
         }
+    }
+}
+
+/// An error as one object, for events that want it so (`thalweg:result`).
+enum ErrorDescription {
+    static func json(code: String, message: String, step: String, details: VariableDocument) -> [UInt8] {
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("code", code)
+        writer.member("message", message)
+        writer.member("step", step)
+        writer.key("details")
+        writer.raw(VariableConversion.object(details))
+        writer.endObject()
+        return writer.bytes
+    }
+
+    /// The description that comes with an error that is thrown again: a variable `error` with the same code.
+    static func passedOn(in variables: VariableDocument, code: String) -> JSONValue? {
+        guard let entry = variables.entries.first(where: { $0.name == "error" }),
+            let error = try? JSONParser.parse(entry.value), error.objectValue?["code"]?.stringValue == code
+        else { return nil }
+        return error
     }
 }

@@ -142,6 +142,7 @@ struct MigrationPlan {
     private static func repetition(of element: Element) -> String {
         guard let loop = element.loop else { return "once" }
         if case .condition = loop.repetition { return "in a standard loop" }
+        if loop.concurrency != nil { return "in a parallel loop with a bound" }
         return loop.isSequential ? "in a sequential loop" : "in a parallel loop"
     }
 }

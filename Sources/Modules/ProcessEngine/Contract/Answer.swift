@@ -195,3 +195,14 @@ extension Answer {
         }
     }
 }
+
+extension Answer.ActivatedJob {
+    /// What it takes in an answer beside variables and headers.
+    var frameBytes: Int {
+        var texts = [type, processID, elementID, worker, tenantID, businessID ?? "", lease ?? ""] + tags
+        let told = userTask.map { [$0.action, $0.attributes.assignee ?? ""] + $0.changedNames } ?? []
+        let candidates = userTask.map { $0.attributes.candidateUsers + $0.attributes.candidateGroups } ?? []
+        texts += told + candidates
+        return texts.reduce(128) { $0 + $1.utf8.count + 8 }
+    }
+}

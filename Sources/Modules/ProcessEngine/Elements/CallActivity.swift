@@ -25,10 +25,11 @@ struct CallActivityBehavior: ElementBehavior {
         }
         let businessID = try businessID(definition, active: active, chain: chain, in: execution)
         let triggers = try execution.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
-        let variables =
+        let given =
             definition.propagateAllParentVariables
             ? try execution.visibleVariables(chain: chain, instance: active.instance.key, only: [])
             : try execution.visibleLocals(of: active)
+        let variables = try execution.withInputs(given, of: called)
         let child = execution.newKey()
         try execution.enterActivated(&active, waitsFor: child)
         try execution.openTriggers(triggers, for: active)

@@ -115,6 +115,8 @@ extension Execution {
         guard loop.created < loop.count, let definition = body.element.loop else {
             return enqueue(.childEnded(scope: key))
         }
+        // The end of one of them comes back here.
+        if let limit = definition.concurrency, record.activeChildren >= limit { return }
         var inner = newElement(body.index, scope: key, instance: body.instance, consumedFlows: 0)
         inner.record.kind = body.model.elements[body.index].kind
         var locals: [VariableDocument.Entry] = []
@@ -143,13 +145,15 @@ extension Execution {
         return row?.items[Int(place)].value
     }
 
-    /// Whether a scope whose children have all ended is a loop with more to do.
+    /// Whether a scope that has room for a child is a loop with more to do.
     func continuesLoop(_ active: ActiveElement) throws -> Bool {
         guard active.record.kind == .multiInstanceBody, let loop = try state.loop(active.key),
             loop.created < loop.count
         else { return false }
-        // Of a parallel loop the next one is on its way already.
-        if active.element.loop?.isSequential ?? false { enqueue(.resume(event: LoopBehavior.number, active.key)) }
+        // Of a parallel loop without a bound the next one is on its way already.
+        if let definition = active.element.loop, definition.isSequential || definition.concurrency != nil {
+            enqueue(.resume(event: LoopBehavior.number, active.key))
+        }
         return true
     }
 

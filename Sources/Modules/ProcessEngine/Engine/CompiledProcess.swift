@@ -28,6 +28,8 @@ final class CompiledProcess {
     /// For each scope: the start events of the event sub-processes directly inside, in the order of the file.
     let eventSubProcessStarts: [Int: [Int]]
     let conditionReaders: [TextID: [ConditionReader]]
+    /// By the id of the element.
+    let jobPolicies: [TextID: JobPolicy]
 
     /// - Parameter model: in the order of the definition's layout.
     init(definition: DefinitionRecord, model: ProcessModel, isLaidOut: Bool = false) {
@@ -50,6 +52,8 @@ final class CompiledProcess {
         self.synchronizingGateways = synchronizing
         self.eventSubProcessStarts = model.eventSubProcessStarts()
         self.conditionReaders = model.conditionReaders()
+        let policies = model.elements.compactMap { element in element.job?.policy.map { (TextID(element.id), $0) } }
+        self.jobPolicies = Dictionary(policies) { first, _ in first }
         var compensable: Set<Int> = []
         var undoingThemselves: [Int: Int] = [:]
         for (index, element) in model.elements.enumerated() {

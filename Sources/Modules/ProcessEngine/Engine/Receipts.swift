@@ -173,11 +173,8 @@ extension Execution {
             let element = try state.elementInstance(job.elementInstanceKey),
             let record = try state.processInstance(job.processInstanceKey)
         else { return nil }
-        let variables = try visibleVariables(
-            chain: try scopeChain(element),
-            instance: record.key,
-            only: command.fetchVariables
-        )
+        let policy = try self.policy(of: job, in: record)
+        let variables = try self.variables(at: element, under: policy, only: command.fetchVariables)
         return try handed(job, record: record, variables: variables, deadline: deadline, command: command)
     }
 }

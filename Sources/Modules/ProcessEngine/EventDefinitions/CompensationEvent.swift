@@ -79,10 +79,12 @@ extension Execution {
         return around.scopeKey
     }
 
-    /// Of what a canceled transaction interrupts, the parts that had completed are undone as well.
+    /// Of what a canceled transaction interrupts, the parts that had completed are undone as well. A process may want
+    /// that of everything that is interrupted.
     func keepForCancellation(_ active: ActiveElement) throws {
-        guard active.instance.process.isCompensable(active.index), let scope = active.record.scopeKey,
-            try state.elementInstance(scope)?.state == .terminating,
+        guard active.instance.process.isCompensable(active.index), let scope = active.record.scopeKey else { return }
+        let isAlways = active.model.elements[0].undoesInterrupted
+        guard try isAlways || state.elementInstance(scope)?.state == .terminating,
             try state.firstCompensation(scope: active.key) != nil
         else { return }
         try emit(
@@ -91,7 +93,8 @@ extension Execution {
                     key: newKey(),
                     scopeKey: scope,
                     elementInstanceKey: active.key,
-                    elementID: active.element.id
+                    elementID: active.element.id,
+                    hasHandler: isAlways && undoesItself(active)
                 )
             )
         )

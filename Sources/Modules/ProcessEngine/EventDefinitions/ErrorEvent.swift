@@ -1,4 +1,5 @@
 import BPMNModel
+import JSON
 
 /// Ends what it is thrown in, up to the boundary event that catches it (Errors.swift).
 struct ErrorEvent: EventBehavior {
@@ -16,10 +17,12 @@ struct ErrorEvent: EventBehavior {
             includingOrigin: false
         )
         if !isCaught {
+            let message = ErrorDescription.passedOn(in: payload, code: code)?.objectValue?["message"]?.stringValue ?? ""
+            let text = message.isEmpty ? "" : " (\(message.prefix(1_000)))"
             try execution.raise(
                 StepFailure(
                     type: .unhandledError,
-                    message: "Expected an event that catches the error with code '\(code)', but there is none"
+                    message: "Expected an event that catches the error with code '\(code)'\(text), but there is none"
                 ),
                 at: active.record,
                 job: nil

@@ -10,6 +10,12 @@ extension Execution {
         let starts = placements.isEmpty ? [try startEvent(of: process)] : []
         try checkNames(command.variables)
         if let businessID = command.businessID { try checkIsFree(businessID, for: definition) }
+        let variables: VariableDocument
+        do {
+            variables = try withInputs(command.variables, of: process)
+        } catch let failure as StepFailure {
+            throw Rejection(.invalidArgument, failure.message)
+        }
         let key = newKey()
         try createInstance(
             ProcessInstanceRecord(
@@ -26,7 +32,7 @@ extension Execution {
                 awaitedVariables: command.awaitedResult?.fetchVariables ?? []
             ),
             process: process,
-            variables: command.variables,
+            variables: variables,
             starts: starts
         )
         if !command.lastElementIDs.isEmpty { try terminate(try instance(key), after: command.lastElementIDs) }

@@ -66,11 +66,8 @@ extension Execution {
         guard let element = try state.elementInstance(job.elementInstanceKey),
             let record = try state.processInstance(job.processInstanceKey)
         else { throw ExecutionFault("Expected the element instance of job \(job.key), but it is not there") }
-        let variables = try visibleVariables(
-            chain: try scopeChain(element),
-            instance: record.key,
-            only: command.fetchVariables
-        )
+        let policy = try self.policy(of: job, in: record)
+        let variables = try self.variables(at: element, under: policy, only: command.fetchVariables)
         let size = variables.entries.reduce(job.headers.count) { $0 + $1.name.utf8.count + $1.value.count + 8 }
         if size > environment.limits.activationBytes {
             try parkOversized(job, element: element, size: size)
@@ -83,7 +80,7 @@ extension Execution {
             activated,
             record: record,
             variables: variables,
-            deadline: now.later(by: command.timeoutMilliseconds),
+            deadline: now.later(by: min(command.timeoutMilliseconds, policy?.timeout ?? .max)),
             command: command
         )
         // The first one fits with whatever else there is to say of it.
@@ -197,6 +194,19 @@ extension Execution {
         try checkNames(failure.variables)
         let active = try located(job.elementInstanceKey)
         try checkIsRunning(active.instance)
+        var failure = failure
+        if let policy = try policy(of: job, in: active.instance.record) {
+            failure = judged(failure, of: job, at: active, by: policy)
+            let coded = CodedFailure(failure.errorMessage)
+            if failure.retries <= 0, try isCaught(coded.code, from: active) {
+                let error = Command.ThrowJobError(
+                    errorCode: coded.code,
+                    errorMessage: coded.text,
+                    variables: failure.variables
+                )
+                return try throwJobError(key, error, lease: lease)
+            }
+        }
         job.retries = max(0, failure.retries)
         job.errorMessage = String(failure.errorMessage.prefix(10_000))
         job.mark = .failed
@@ -250,6 +260,7 @@ extension Execution {
             try emit(JobChanged(job))
             _ = try throwError(
                 code: error.errorCode,
+                message: job.errorMessage ?? "",
                 variables: error.variables,
                 from: active,
                 includingOrigin: true
@@ -309,6 +320,7 @@ extension Execution {
         guard var job = try state.job(key), job.state == .activated || job.state == .backingOff,
             let deadline = job.deadline, deadline <= now
         else { return }
+        if job.state == .activated, try failsByTimeout(job) { return }
         if job.state == .activated { job.mark = .timedOut }
         try offerAgain(job)
     }
@@ -376,22 +388,4 @@ extension Execution {
 /// The token that tells one activation of a job from the next.
 enum JobLease {
     static func text(_ key: Key, activations: Int32) -> String { "\(key)-\(activations)" }
-}
-
-extension Execution {
-    /// Whether an error would be caught.
-    private func isCaught(_ code: String, from origin: ActiveElement) throws -> Bool {
-        try catchingEvent(.error, code: code, from: origin, includingOrigin: true) != nil
-    }
-}
-
-extension Answer.ActivatedJob {
-    /// What it takes in an answer beside variables and headers.
-    fileprivate var frameBytes: Int {
-        var texts = [type, processID, elementID, worker, tenantID, businessID ?? "", lease ?? ""] + tags
-        let told = userTask.map { [$0.action, $0.attributes.assignee ?? ""] + $0.changedNames } ?? []
-        let candidates = userTask.map { $0.attributes.candidateUsers + $0.attributes.candidateGroups } ?? []
-        texts += told + candidates
-        return texts.reduce(128) { $0 + $1.utf8.count + 8 }
-    }
 }

@@ -11,7 +11,7 @@ extension DeploymentResource {
     private var fileExtension: String { name.lastIndex(of: ".").map { name[$0...].dropFirst().lowercased() } ?? "" }
 
     /// Whether the engine reads the file, or only keeps it for workers.
-    var isModel: Bool { Self.modelExtensions.contains(fileExtension) }
+    var isModel: Bool { Self.modelExtensions.contains(fileExtension) || BundleFile.isNamed(name) }
 
     /// Whether it is an RPA script: a JSON object that states its own id.
     package var isScript: Bool { fileExtension == "rpa" }

@@ -1,0 +1,37 @@
+package import BPMNParsing
+
+/// A bundle as the BPMN model that is deployed for it. The same file always gives the same bytes. They contain the
+/// file, and they are all that is stored: no later compiler has a say in what was deployed (decision 150).
+package struct CompiledBundle: Hashable, Sendable {
+    /// A variable that a run is started with.
+    package struct Input: Hashable, Sendable {
+        package var name: String
+        package var type: InputType
+    }
+
+    /// The id of the process.
+    package var name: String
+    /// In the order of the file.
+    package var inputs: [Input]
+    /// The ids of the elements that do the work of steps, in the order of the file.
+    package var stepIDs: [String]
+    /// BPMN with its diagram, in UTF-8.
+    package var model: [UInt8]
+
+    /// - Parameter fileName: for findings only.
+    /// - Throws: everything that is wrong with the file; broken YAML ends at its first wrong place.
+    package static func compile(_ file: [UInt8], fileName: String) throws(BPMNError) -> CompiledBundle {
+        var compiler = Compiler(findings: Findings(fileName: fileName))
+        let bundle = compiler.compile(file)
+        if let error = compiler.findings.error { throw error }
+        return bundle
+    }
+
+    /// The file that a model was compiled from; nil if it was drawn.
+    package static func source(in model: [UInt8]) -> [UInt8]? {
+        guard let start = model.firstRange(of: Array("<\(Compiler.sourceTag)>".utf8)),
+            let end = model[start.upperBound...].firstIndex(of: UInt8(ascii: "<"))
+        else { return nil }
+        return XMLElement.unescaped(model[start.upperBound..<end])
+    }
+}

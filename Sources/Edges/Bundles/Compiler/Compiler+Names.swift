@@ -1,0 +1,110 @@
+import BPMNParsing
+
+/// The names that expressions can read: inputs, results of steps, and items of loops.
+struct Names {
+    enum Kind {
+        case input
+        case item
+        case result
+        /// The id of a step that has no result.
+        case step
+    }
+
+    static let reserved: Set<String> = ["camunda", "error", "loopCounter", "outputs", "result", "with"]
+
+    /// What has a value where the walk is.
+    var visible: Set<String> = ["camunda"]
+    var declared: [String: (kind: Kind, line: Int)] = [:]
+    /// For each loop around the walk: the variables of which each of its items has its own.
+    var locals: [[String]] = []
+    /// Names that were read where they have no value. Why not is known only at the end of the walk.
+    var unknown: [(name: String, node: YAMLNode, stepID: String?)] = []
+
+    /// Notes a variable that a step writes.
+    mutating func write(_ name: String) {
+        if let last = self.locals.indices.last { self.locals[last].append(name) }
+    }
+}
+
+extension Compiler {
+    mutating func declare(_ node: YAMLNode, as kind: Names.Kind) {
+        guard let name = node.scalar else { return }
+        if Names.reserved.contains(name) || name == "item" && kind != .item {
+            let message = "Expected a name of your own, but got \(quoted(name)), which bundles use themselves."
+            self.findings.add(.bundleName, at: node, message, advice: "Choose another one.")
+        } else if let known = self.names.declared[name], known.kind != .item || kind != .item {
+            let message =
+                "Expected a name that is used once, but got \(quoted(name)) again (also in line \(known.line))."
+            self.findings.add(.duplicateID, at: node, message, advice: "Inputs, items and steps share their names.")
+        } else {
+            self.names.declared[name] = (kind, node.line)
+        }
+        if kind == .result { self.names.write(name) }
+        if kind != .step { self.names.visible.insert(name) }
+    }
+
+    /// Notes which of the names that an expression reads have no value there.
+    mutating func checkVisible(_ read: [String], in source: String, at node: YAMLNode) {
+        let missing = read.filter { !self.names.visible.contains($0) }
+        guard !missing.isEmpty else { return }
+        let certain = Self.wordsOutsideFilters(source)
+        for name in missing where certain.contains(name) {
+            self.names.unknown.append((name, node, self.findings.stepID))
+        }
+    }
+
+    /// Inside a filter, a name may be an entry of the items, of which nothing is known.
+    private static func wordsOutsideFilters(_ source: String) -> Set<String> {
+        var words: Set<String> = []
+        var (word, last) = ("", Character(" "))
+        var (isInText, isEscaped) = (false, false)
+        // For each open bracket: whether it is, or is inside of, a filter.
+        var brackets: [Bool] = []
+        for character in source + " " {
+            if isInText {
+                isInText = isEscaped || character != "\""
+                isEscaped = !isEscaped && character == "\\"
+                continue
+            }
+            if character.isLetter || character.isNumber || character == "_" {
+                word.append(character)
+            } else {
+                if brackets.last != true, !word.isEmpty { words.insert(word) }
+                word = ""
+            }
+            switch character {
+            case "\"": isInText = true
+            case "[": brackets.append(brackets.last == true || last.isLetter || last.isNumber || "_)]}`".contains(last))
+            case "]": _ = brackets.popLast()
+            default: break
+            }
+            if !character.isWhitespace { last = character }
+        }
+        return words
+    }
+
+    mutating func reportUnknownNames() {
+        let candidates = self.names.declared.keys.sorted()
+        var told: Set<String> = []
+        for (name, node, stepID) in self.names.unknown where told.insert("\(node.line) \(name)").inserted {
+            let advice: String
+            switch (name, self.names.declared[name]) {
+            case ("error", _): advice = "It is there only in 'onError', 'finally' and 'undo'."
+            case ("loopCounter", _), ("item", _), (_, (.item, _)?):
+                advice = "It is there only in the steps of its 'each'."
+            case (_, (.step, let line)?):
+                advice = "The step in line \(line) has no result. Read those of its steps, or give a loop 'collect'."
+            case (_, (.input, _)?): advice = "A default sees only the inputs before it."
+            case (_, (.result, let line)?):
+                advice = "The step in line \(line) runs later, at the same time, or inside a loop."
+            case (_, nil):
+                advice =
+                    self.findings.hint(for: name, among: candidates)
+                    ?? "Declare it under 'inputs', or put it in double quotes if it is a text."
+            }
+            self.findings.stepID = stepID
+            let message = "Expected a name that has a value here, but got \(quoted(name))."
+            self.findings.add(.bundleName, at: node, message, advice: advice)
+        }
+    }
+}

@@ -1,0 +1,188 @@
+import BPMNParsing
+import JSON
+
+/// A step of a bundle, or the bundle as a whole, as what elements are made for.
+struct Step {
+    var node: YAMLNode
+    /// Of the element that does its work; empty for the bundle.
+    var id: String
+    var action: String
+
+    subscript(key: String) -> YAMLNode? { self.node[key] }
+
+    /// The variable that gets its result.
+    var variable: String? { self["id"]?.scalar }
+    var title: String? { self["title"]?.scalar ?? self.variable }
+    var isBundle: Bool { self.id.isEmpty }
+
+    /// The id of an element that is there for its sake.
+    func part(_ name: String) -> String { self.isBundle ? "_" + name : "\(self.id).\(name)" }
+}
+
+/// Steps, and what orders them.
+extension Compiler {
+    mutating func sequence(_ node: YAMLNode?) -> Block {
+        var block = Block()
+        for item in node?.items ?? [] {
+            if block.isDeadEnd {
+                let message = "Expected a step that can be reached, but got one behind 'fail'."
+                self.findings.add(.bundleFlow, at: item, message, advice: "Remove it, or give 'fail' an 'if'.")
+                block = Block()
+            }
+            block.append(self.step(item))
+        }
+        return block
+    }
+
+    private mutating func step(_ node: YAMLNode) -> Block {
+        let outer = self.findings.stepID
+        defer { self.findings.stepID = outer }
+        self.findings.stepID = node["id"]?.scalar
+        let actions = Action.all(in: node)
+        guard actions.count == 1, self.admitsStep(at: node) else {
+            // That it is faulty was said; that later steps read its result is no further fault.
+            if let name = node["id"]?.scalar { self.names.visible.insert(name) }
+            return Block()
+        }
+        let step = Step(node: node, id: self.elementID(of: node, action: actions[0].name), action: actions[0].name)
+        self.steps[step.id] = node
+        guard let test = node["if"] else {
+            if let other = node["else"] {
+                self.findings.add(.bundleFlow, at: other, "Expected 'if' with 'else', but got none.", advice: "Add it.")
+            }
+            return self.guarded(step)
+        }
+        return self.conditional(step, on: test)
+    }
+
+    private mutating func admitsStep(at node: YAMLNode) -> Bool {
+        self.stepCount += 1
+        if self.stepCount == BundleLimits.steps + 1 {
+            let message = "Expected at most \(BundleLimits.steps) steps, but got more."
+            self.findings.add(
+                .bundleTooLarge,
+                at: node,
+                message,
+                advice: "Move some into a bundle that this one calls."
+            )
+        }
+        return self.stepCount <= BundleLimits.steps
+    }
+
+    private mutating func elementID(of node: YAMLNode, action: String) -> String {
+        var id = node["id"]?.scalar ?? ""
+        if id.isEmpty {
+            self.unnamedCounts[action, default: 0] += 1
+            id = "\(action)-\(self.unnamedCounts[action, default: 0])"
+        }
+        // The process is an element, too.
+        return id == self.bundleName ? id + ".step" : id
+    }
+
+    private mutating func conditional(_ step: Step, on test: YAMLNode) -> Block {
+        let condition = self.computed(test).source
+        let before = self.names.visible
+        let body = self.guarded(step)
+        let after = self.names.visible
+        self.names.visible = before
+        let other = self.sequence(step["else"])
+        self.names.visible.formUnion(after)
+        let label = shown(String((test.scalar ?? "").drop { $0 == "=" }.trimmed), limit: 40)
+        var split = Figure("exclusiveGateway", .gateway, id: step.part("if"), name: label)
+        if body.isDeadEnd, other.entry == nil { return Block(guard: split, if: condition, then: body) }
+        split.attributes = [("default", Block.way(2, from: split.id))]
+        let arms = [Block.Arm(block: body, condition: condition), Block.Arm(block: other)]
+        return Block(split: split, arms: arms, merge: Figure("exclusiveGateway", .gateway, id: step.part("endIf")))
+    }
+
+    /// What a step does, without what guards it. Its id has a value from here on.
+    mutating func core(_ step: Step) -> Block {
+        var hasResult = false
+        defer { if let id = step["id"] { self.declare(id, as: hasResult ? .result : .step) } }
+        switch step.action {
+        case "steps": return self.sequence(step["steps"])
+        case "parallel": return self.branches(of: step, merge: "parallelGateway")
+        case "race":
+            let end = Figure("endEvent", .event, id: step.part("won"), parts: [XMLElement("terminateEventDefinition")])
+            let body = self.branches(of: step, merge: "exclusiveGateway").followed(by: Block(end))
+            return self.subProcess(step.id, name: step.title ?? "race", body)
+        case "each":
+            hasResult = step["collect"] != nil
+            return self.loop(step)
+        case "fail": return self.failure(step)
+        default:
+            hasResult = step.action != "wait" || step["wait"]?["message"] != nil
+            self.workIDs.append(step.id)
+            return self.work(step)
+        }
+    }
+
+    private mutating func branches(of step: Step, merge: String) -> Block {
+        let before = self.names.visible
+        var after = before
+        var arms: [Block.Arm] = []
+        for item in step[step.action]?.items ?? [] {
+            self.names.visible = before
+            arms.append(Block.Arm(block: self.step(item)))
+            after.formUnion(self.names.visible)
+        }
+        self.names.visible = after
+        let split = Figure("parallelGateway", .gateway, id: step.part("fork"))
+        return Block(split: split, arms: arms, merge: Figure(merge, .gateway, id: step.part("join")))
+    }
+
+    private mutating func loop(_ step: Step) -> Block {
+        let items = step["each"].map { self.computed($0) }
+        let before = self.names.visible
+        let item = step["as"]?.scalar ?? "item"
+        if let name = step["as"] { self.declare(name, as: .item) }
+        self.names.visible.formUnion([item, "loopCounter"])
+        self.names.locals.append([])
+        let body = self.sequence(step["steps"])
+        let collected = step["collect"].map { self.computed($0) }
+        let locals = self.names.locals.removeLast()
+        self.names.visible = before
+        if collected != nil { self.requireID(of: step, "a loop with 'collect'") }
+        let concurrency = step["concurrency"]?.value?.int64Value ?? 1
+        let settings = XMLElement(
+            "zeebe:loopCharacteristics",
+            [
+                "inputCollection": items?.attribute, "inputElement": item,
+                "outputCollection": collected == nil ? nil : step.variable,
+                // Without parentheses, a name would be taken for a variable that each item is to have of its own.
+                "outputElement": collected.map { "=(\($0.source))" },
+            ]
+        )
+        var block = self.subProcess(step.id, name: step.title ?? "each \(item)", body)
+        block.figures[0].extensions = Self.mappings(inputs: locals.map { ($0, "=null") })
+        if concurrency > 1 {
+            block.figures[0].extensions.append(XMLElement("thalweg:concurrency", ["limit": "\(concurrency)"]))
+        }
+        block.figures[0].parts = [
+            XMLElement(
+                "multiInstanceLoopCharacteristics",
+                ["isSequential": concurrency > 1 ? nil : "true"],
+                [XMLElement("extensionElements", [:], [settings])]
+            )
+        ]
+        return block
+    }
+
+    mutating func requireID(of step: Step, _ what: String) {
+        guard step.variable == nil else { return }
+        let message = "Expected an 'id' on \(what), but got none."
+        self.findings.add(.bundleKey, at: step.node, message, advice: "Add one: the result is kept under it.")
+    }
+
+    /// `zeebe:ioMapping`, if there is anything to map.
+    static func mappings(
+        inputs: [(target: String, source: String)] = [],
+        output: (target: String, source: String)? = nil
+    ) -> [XMLElement] {
+        var children = inputs.map { XMLElement("zeebe:input", ["source": $0.source, "target": $0.target]) }
+        if let output {
+            children.append(XMLElement("zeebe:output", ["source": output.source, "target": output.target]))
+        }
+        return children.isEmpty ? [] : [XMLElement("zeebe:ioMapping", [:], children)]
+    }
+}

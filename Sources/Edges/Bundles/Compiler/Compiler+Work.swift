@@ -1,0 +1,214 @@
+import BPMNModel
+import BPMNParsing
+import FEEL
+import JSON
+
+/// The steps that do or await something themselves.
+extension Compiler {
+    mutating func work(_ step: Step) -> Block {
+        guard let node = step[step.action] else { return Block() }
+        if let job = BuiltInJob.all.first(where: { $0.kind == step.action }) { return self.builtIn(job, node, step) }
+        switch step.action {
+        case "job": return self.job(node, step)
+        case "call": return self.call(node, step)
+        case "wait": return self.wait(node, step)
+        case "approval": return self.approval(node, step)
+        default:
+            self.requireID(of: step, "a 'set' step")
+            return Self.script(step.id, name: step.title, sets: step.variable ?? "", to: self.value(node))
+        }
+    }
+
+    static func script(_ id: String, name: String?, sets variable: String, to value: Formula) -> Block {
+        var task = Figure("scriptTask", .activity, id: id, name: name)
+        task.extensions = [XMLElement("zeebe:script", ["expression": value.attribute, "resultVariable": variable])]
+        return Block(task)
+    }
+
+    /// Hands over the variables of `with`, and keeps all that comes back as one object under the step's id.
+    private mutating func exchange(_ step: Step, result: String = "=result") -> [XMLElement] {
+        let entries = self.entries(step["with"])
+        var inputs = entries.map { (target: $0.key, source: $0.value.attribute) }
+        if Formula.hideEachOther(entries) {
+            // No key can have this name.
+            inputs = [("_with", Formula(entries: entries).attribute)] + entries.map { ($0.key, "=_with.\($0.key)") }
+        }
+        return Self.mappings(inputs: inputs, output: step.variable.map { ($0, result) }) + [Self.result("result")]
+    }
+
+    static func result(_ variable: String) -> XMLElement { XMLElement("thalweg:result", ["variable": variable]) }
+
+    // MARK: Jobs
+
+    private mutating func builtIn(_ job: BuiltInJob, _ node: YAMLNode, _ step: Step) -> Block {
+        var arguments = self.entries(node)
+        if node.entries == nil, let name = node.items == nil ? job.short.text : job.short.list {
+            arguments = [(name, node.items == nil ? self.text(node) : self.value(node))]
+        }
+        if job.kind == "shell", let script = node.scalar == nil ? node["script"] : node, script.isTemplate {
+            self.findings.add(
+                .bundleValue,
+                at: script,
+                "Expected a script without '${{', which would let a value run as a command, but got one.",
+                advice: "Pass the value in 'arguments' and read \"$1\", or write the command as a list."
+            )
+        }
+        let label = step["runner"]?.scalar
+        var headers = label.map { [("label", $0)] } ?? []
+        if let timeout = Self.duration(step["timeout"] ?? self.defaults?["timeout"]) {
+            headers.append(("timeout", timeout))
+        }
+        var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? job.kind)
+        // The runner keeps to the time-out itself, and its lease is much shorter.
+        let type = BuiltInJob.typePrefix + job.kind + (label.map { "@" + $0 } ?? "")
+        task.extensions = self.attempts(of: step, type: type, timeout: nil) + Self.headers(headers)
+        let output = step.variable.map { (target: $0, source: "=result") }
+        task.extensions += Self.mappings(inputs: [("with", Formula(entries: arguments).attribute)], output: output)
+        if output == nil { task.extensions.append(Self.result("result")) }
+        return Block(task)
+    }
+
+    private mutating func job(_ node: YAMLNode, _ step: Step) -> Block {
+        if let type = node.scalar, type.hasPrefix(BuiltInJob.typePrefix) {
+            let kind = type.dropFirst(BuiltInJob.typePrefix.count).prefix { $0 != "@" }
+            let message = "Expected the type of a worker of your own, but got \(quoted(type))."
+            self.findings.add(.bundleValue, at: node, message, advice: "Write the key \(quoted(String(kind))) instead.")
+        }
+        let headers = (step["headers"]?.entries ?? []).map { ($0.name, $0.value.scalar ?? "") }
+        for entry in step["headers"]?.entries ?? [] where entry.value.isComputed {
+            let message = "Expected a fixed text as a header, but got an expression."
+            self.findings.add(.bundleValue, at: entry.value, message, advice: "Hand it over in 'with'.")
+        }
+        var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? Self.label(node))
+        let type = self.attribute(node)
+        let timeout = Self.duration(step["timeout"] ?? self.defaults?["timeout"])
+        task.extensions = self.attempts(of: step, type: type, timeout: timeout) + Self.headers(headers)
+        task.extensions += self.exchange(step)
+        return Block(task)
+    }
+
+    private func attempts(of step: Step, type: String?, timeout: String?) -> [XMLElement] {
+        func codes(_ node: YAMLNode?) -> String? { node?.items?.compactMap(\.scalar).joined(separator: " ") }
+        var attempts: Int64 = 1
+        var policy = XMLElement("thalweg:jobPolicy")
+        if let retry = step["retry"] ?? self.defaults?["retry"] {
+            let usual = retry["maxDuration"] == nil ? 3 : BundleLimits.attempts
+            attempts = (retry["attempts"] ?? retry).value?.int64Value ?? usual
+            let delay = retry["delay"]?.scalar ?? "1s"
+            let isLong = DurationText.milliseconds(delay) ?? 0 > 300_000
+            policy = XMLElement(
+                policy.name,
+                [
+                    "delay": delay, "factor": retry["factor"]?.scalar ?? "2",
+                    "maxDelay": retry["maxDelay"]?.scalar ?? (isLong ? delay : "5m"),
+                    "maxDuration": retry["maxDuration"]?.scalar, "jitter": retry["jitter"]?.scalar ?? "0.2",
+                    "retryOn": codes(retry["retryOn"]), "neverOn": codes(retry["neverOn"]),
+                ]
+            )
+        }
+        if let timeout { policy.attributes.append(("timeout", timeout)) }
+        policy.attributes.append(("isolated", "true"))
+        return [XMLElement("zeebe:taskDefinition", ["type": type, "retries": "\(attempts)"]), policy]
+    }
+
+    private static func headers(_ headers: [(String, String)]) -> [XMLElement] {
+        let children = headers.map { XMLElement("zeebe:header", ["key": $0.0, "value": $0.1]) }
+        return children.isEmpty ? [] : [XMLElement("zeebe:taskHeaders", [:], children)]
+    }
+
+    /// A duration in ISO 8601.
+    static func duration(_ node: YAMLNode?) -> String? {
+        guard let milliseconds = node?.scalar.flatMap(DurationText.milliseconds) else { return nil }
+        let (seconds, rest) = milliseconds.quotientAndRemainder(dividingBy: 1_000)
+        return rest == 0 ? "PT\(seconds)S" : "PT\(seconds).\(String(1_000 + rest).dropFirst())S"
+    }
+
+    /// A value as the name of a figure.
+    static func label(_ node: YAMLNode?) -> String {
+        shown(String((node?.scalar ?? "").drop { $0 == "=" }), limit: 40)
+    }
+
+    // MARK: Calls, waits and people
+
+    private mutating func call(_ node: YAMLNode, _ step: Step) -> Block {
+        var call = Figure("callActivity", .activity, id: step.id, name: step.title ?? Self.label(node))
+        let attributes: KeyValuePairs<String, String?> = [
+            "processId": self.attribute(node), "propagateAllParentVariables": "false",
+            "propagateAllChildVariables": "false",
+        ]
+        call.extensions = [XMLElement("zeebe:calledElement", attributes)]
+        call.extensions += self.exchange(step, result: "=get or else(result.outputs, result)")
+        return Block(call)
+    }
+
+    private mutating func wait(_ node: YAMLNode, _ step: Step) -> Block {
+        let (message, key, until) = (node["message"], node["correlationKey"], node["until"])
+        if (message == nil) != (key == nil) || message != nil && until != nil {
+            self.findings.add(
+                .bundleKey,
+                at: node,
+                "Expected either 'until', or 'message' with 'correlationKey', but got other keys.",
+                advice: "To wait for a message for some time at most, give the step a 'timeout'."
+            )
+        }
+        if let message, let key {
+            let subscription = XMLElement("zeebe:subscription", ["correlationKey": self.text(key).attribute])
+            let extensions = XMLElement("extensionElements", [:], [subscription])
+            let id = step.part("message")
+            self.roots.append(XMLElement("message", ["id": id, "name": self.attribute(message)], [extensions]))
+            var task = Figure("receiveTask", .activity, id: step.id, name: step.title ?? Self.label(message))
+            task.attributes = [("messageRef", id)]
+            task.extensions = self.exchange(step)
+            return Block(task)
+        }
+        let time: XMLElement =
+            if let until {
+                .formal("timeDate", self.attribute(until) ?? "")
+            } else {
+                .formal("timeDuration", Self.duration(node) ?? self.attribute(node) ?? "")
+            }
+        let timer = XMLElement("timerEventDefinition", [:], [time])
+        let name = step["title"]?.scalar ?? Self.label(until ?? node)
+        return Block(Figure("intermediateCatchEvent", .event, id: step.id, name: name, parts: [timer]))
+    }
+
+    private mutating func approval(_ node: YAMLNode, _ step: Step) -> Block {
+        self.requireID(of: step, "an 'approval' step")
+        let attributes: KeyValuePairs<String, String?> = [
+            "assignee": self.attribute(node["assignee"]), "candidateUsers": self.candidates(node["users"]),
+            "candidateGroups": self.candidates(node["groups"]),
+        ]
+        var task = Figure("userTask", .activity, id: step.id, name: step.title)
+        task.extensions = [XMLElement("zeebe:userTask"), XMLElement("zeebe:assignmentDefinition", attributes)]
+        task.extensions += self.exchange(step)
+        return Block(task)
+    }
+
+    private mutating func candidates(_ node: YAMLNode?) -> String? {
+        guard let items = node?.items else { return self.attribute(node) }
+        return "=[" + items.map { self.text($0).source }.joined(separator: ", ") + "]"
+    }
+
+    /// What follows the task of an approval. An answer that is neither yes nor no stops the run.
+    mutating func verdict(of step: Step) -> Block {
+        let name = step.variable ?? ""
+        let cause = Formula(text: "the answer lacks 'approved', true or false").source
+        let isRejected = "assert(\(name).approved = false, \(name).approved instance of boolean, \(cause))"
+        let message = Formula(source: "string(get or else(\(name).comment, \"it was not approved\"))")
+        let error = Self.error(code: Formula(text: "REJECTED"), message: message, of: step)
+        let gateway = Figure("exclusiveGateway", .gateway, id: step.part("verdict"), name: "approved?")
+        return Block(
+            guard: gateway,
+            if: isRejected,
+            then: self.throwing(error, step.part("rejected"), name: "REJECTED")
+        )
+    }
+
+    mutating func failure(_ step: Step) -> Block {
+        guard let node = step["fail"] else { return Block() }
+        let code = node["code"] ?? node
+        let message = node["message"].map { self.text($0) } ?? Formula(text: "")
+        let error = Self.error(code: self.text(code), message: message, of: step)
+        return self.throwing(error, step.id, name: step["title"]?.scalar ?? Self.label(code))
+    }
+}

@@ -1,0 +1,135 @@
+import BPMNParsing
+import FEEL
+import JSON
+
+/// Turns a bundle into a model, in one walk. It goes on over whatever is wrong, so that one run names every fault; its
+/// result counts only without findings.
+///
+/// Ids of elements follow from those of steps, so that instances can be migrated to the next version of a bundle. What
+/// the compiler adds has a dot in its id or begins with `_`; steps without an id get one with a hyphen.
+struct Compiler {
+    static let sourceTag = "thalweg:bundle"
+
+    var findings: Findings
+    var names = Names()
+    var bundleName = ""
+    var defaults: YAMLNode?
+    /// The errors and messages that events refer to.
+    var roots: [XMLElement] = []
+    var errorIDs: Set<String> = []
+    /// How many steps without an id there have been, by action.
+    var unnamedCounts: [String: Int] = [:]
+    /// Every step by the id of its element.
+    var steps: [String: YAMLNode] = [:]
+    var stepCount = 0
+    var workIDs: [String] = []
+    /// The key of the handler whose steps are being read.
+    var handler: String?
+    var hasUndo = false
+
+    init(findings: Findings) { self.findings = findings }
+
+    mutating func compile(_ file: [UInt8]) -> CompiledBundle {
+        var bundle = CompiledBundle(name: "", inputs: [], stepIDs: [], model: [])
+        let root: YAMLNode
+        do {
+            root = try YAMLReader.read(file)
+        } catch {
+            self.findings.add(error.rule, line: error.line, column: error.column, error.message, advice: error.advice)
+            return bundle
+        }
+        self.findings.check(root, as: Vocabulary.bundle, "at the top of the file")
+        self.bundleName = root["name"]?.scalar ?? ""
+        self.defaults = root["defaults"]
+        var extensions = self.inputs(root["inputs"], of: &bundle)
+        let content = self.process(root)
+        self.reportUnknownNames()
+        guard self.findings.error == nil else { return bundle }
+        if self.hasUndo { extensions.append(XMLElement("thalweg:undoInterrupted")) }
+        extensions.append(XMLElement(Self.sourceTag, text: String(decoding: file, as: UTF8.self)))
+        let process = XMLElement(
+            "process",
+            ["id": self.bundleName, "name": root["title"]?.scalar ?? self.bundleName, "isExecutable": "true"],
+            (root["description"]?.scalar.map { [XMLElement("documentation", text: $0)] } ?? [])
+                + [XMLElement("extensionElements", [:], extensions)]
+        )
+        bundle.name = self.bundleName
+        bundle.stepIDs = self.workIDs
+        bundle.model = ModelWriter.file(process: process, id: bundle.name, content: content, roots: self.roots)
+        self.check(model: bundle.model, of: root)
+        return bundle
+    }
+
+    /// Models have limits of their own. What goes beyond them is told at the step that it comes from.
+    private mutating func check(model: [UInt8], of root: YAMLNode) {
+        do {
+            _ = try BPMNParser.parse(model, resourceName: self.findings.fileName)
+        } catch {
+            // What else is said of a model that was cut short follows from that.
+            let excess = error.findings.first { $0.rule == .modelTooLarge }
+            for finding in excess.map({ [$0] }) ?? error.findings {
+                let id = String((finding.elementID ?? "").prefix { $0 != "." })
+                let step = self.steps[id] ?? self.steps[id + ".step"]
+                self.findings.stepID = step?["id"]?.scalar
+                let advice = excess == nil ? finding.advice : "Move steps into a bundle that this one calls."
+                self.findings.add(finding.rule, at: step ?? root, finding.message, advice: advice)
+            }
+        }
+    }
+
+    // MARK: Inputs
+
+    private mutating func inputs(_ node: YAMLNode?, of bundle: inout CompiledBundle) -> [XMLElement] {
+        guard let node, let entries = node.entries else { return [] }
+        if entries.count > BundleLimits.inputs {
+            let message = "Expected at most \(BundleLimits.inputs) inputs, but got \(entries.count)."
+            self.findings.add(.bundleTooLarge, at: node, message, advice: "Put some into one object.")
+        }
+        var elements: [XMLElement] = []
+        for entry in entries.prefix(BundleLimits.inputs) {
+            let type = InputType(rawValue: (entry.value["type"] ?? entry.value).scalar ?? "") ?? .any
+            elements.append(self.input(entry.name, type, entry.value))
+            self.declare(entry.key, as: .input)
+            bundle.inputs.append(.init(name: entry.name, type: type))
+        }
+        return elements
+    }
+
+    private mutating func input(_ name: String, _ type: InputType, _ node: YAMLNode) -> XMLElement {
+        var (condition, phrase) = type.check
+        if let values = node["values"], let items = values.items {
+            let formula = self.value(values)
+            if !formula.isLiteral {
+                let message = "Expected values that are written out, but got an expression."
+                self.findings.add(.bundleValue, at: values, message, advice: "List the values.")
+            }
+            condition = (condition.map { $0 + " and " } ?? "") + "list contains(\(formula.source), value)"
+            phrase = "one of " + items.prefix(20).map(\.phrase).joined(separator: ", ")
+        }
+        let fallback = node["default"].map { self.value($0) }
+        if let given = node["default"], given.value != .null, let fallback, fallback.isLiteral, let condition,
+            Self.isFalse("{value: \(fallback.source), holds: \(condition)}.holds")
+        {
+            let message = "Expected \(phrase) as the default of \(quoted(name)), but got \(given.phrase)."
+            let advice = type.isText && given.value?.stringValue == nil ? "Put it in quotes." : "Correct the default."
+            self.findings.add(.bundleValue, at: given, message, advice: advice)
+        }
+        let isRequired = node["required"]?.value?.boolValue ?? (fallback == nil)
+        return XMLElement(
+            "thalweg:input",
+            [
+                "name": name, "required": isRequired ? "true" : nil, "default": fallback?.attribute,
+                "check": condition.map { "=" + $0 }, "expected": phrase,
+            ]
+        )
+    }
+
+    /// What cannot be evaluated here is left to the start of a run.
+    private static func isFalse(_ source: String) -> Bool {
+        let environment = FEELEnvironment(stepLimit: 10_000)
+        guard let result = try? FEELExpression(source).evaluate(FEELContext(), environment: environment) else {
+            return false
+        }
+        return result.value != .boolean(true)
+    }
+}

@@ -1,0 +1,74 @@
+/// An element of the model that is being written.
+struct XMLElement {
+    var name: String
+    var attributes: [(name: String, value: String)]
+    var children: [XMLElement]
+    var text: String?
+
+    /// Attributes without a value are left out.
+    init(
+        _ name: String,
+        _ attributes: KeyValuePairs<String, String?> = [:],
+        _ children: [XMLElement] = [],
+        text: String? = nil
+    ) {
+        self.name = name
+        self.attributes = attributes.compactMap { pair in pair.value.map { (pair.key, $0) } }
+        self.children = children
+        self.text = text
+    }
+
+    /// Whether XML 1.0 has a way to write a character.
+    static func canHold(_ scalar: Unicode.Scalar) -> Bool {
+        scalar.value >= 0x20 ? scalar.value != 0xFFFE && scalar.value != 0xFFFF : [9, 10, 13].contains(scalar.value)
+    }
+
+    func write(to output: inout [UInt8], depth: Int = 0) {
+        let indent = repeatElement(UInt8(ascii: " "), count: depth * 2)
+        output += indent
+        output += "<\(self.name)".utf8
+        for (name, value) in self.attributes {
+            output += " \(name)=\"".utf8
+            Self.escape(value, by: Self.attributeEntities, to: &output)
+            output.append(UInt8(ascii: "\""))
+        }
+        if let text = self.text {
+            output.append(UInt8(ascii: ">"))
+            Self.escape(text, by: Self.textEntities, to: &output)
+        } else if self.children.isEmpty {
+            output += " />\n".utf8
+            return
+        } else {
+            output += ">\n".utf8
+            for child in self.children { child.write(to: &output, depth: depth + 1) }
+            output += indent
+        }
+        output += "</\(self.name)>\n".utf8
+    }
+
+    /// The bytes that `write` was given as the text of an element.
+    static func unescaped(_ text: ArraySlice<UInt8>) -> [UInt8] {
+        var (rest, output) = (text, [UInt8]())
+        while let byte = rest.first {
+            let entity = byte == UInt8(ascii: "&") ? Self.textEntities.first { rest.starts(with: $0.text.utf8) } : nil
+            output.append(entity?.byte ?? byte)
+            rest = rest.dropFirst(entity?.text.utf8.count ?? 1)
+        }
+        return output
+    }
+
+    private typealias Entity = (byte: UInt8, text: String)
+
+    private static let textEntities: [Entity] = [(0x26, "&amp;"), (0x3C, "&lt;"), (0x3E, "&gt;"), (13, "&#13;")]
+    private static let attributeEntities: [Entity] = Self.textEntities + [(0x22, "&quot;"), (10, "&#10;"), (9, "&#9;")]
+
+    private static func escape(_ text: String, by entities: [Entity], to output: inout [UInt8]) {
+        for byte in text.utf8 {
+            if byte < 0x3F, let entity = entities.first(where: { $0.byte == byte }) {
+                output += entity.text.utf8
+            } else {
+                output.append(byte)
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+import BPMNParsing
+import JSON
+
+/// What is wrong with one file.
+struct Findings {
+    let fileName: String
+    private var collector = FindingCollector(limit: BundleLimits.findings)
+    /// To look for similar words takes long: only the first findings get such a hint.
+    private var hintsLeft = 20
+    /// The id of the step that is being read.
+    var stepID: String?
+
+    init(fileName: String) { self.fileName = fileName }
+
+    var error: BPMNError? { self.collector.error() }
+
+    mutating func add(_ rule: ValidationRule, at node: YAMLNode, _ message: String, advice: String) {
+        self.add(rule, line: node.line, column: node.column, message, advice: advice)
+    }
+
+    mutating func add(_ rule: ValidationRule, line: Int, column: Int, _ message: String, advice: String) {
+        self.collector.add(
+            ValidationFinding(
+                resourceName: self.fileName,
+                line: line,
+                column: column,
+                elementID: self.stepID,
+                rule: rule,
+                message: message,
+                advice: advice
+            )
+        )
+    }
+
+    /// "Did you mean …?"; nil if no word is near.
+    mutating func hint(for word: String, among words: [String]) -> String? {
+        guard self.hintsLeft > 0, word.utf8.count <= 32 else { return nil }
+        self.hintsLeft -= 1
+        return NearestWord.hint(for: word, among: words.filter { $0.utf8.count <= 32 })
+    }
+}
+
+extension YAMLNode {
+    /// What it is, for "but got …".
+    var phrase: String {
+        switch self.content {
+        case .scalar(let text, _): self.value == .null ? "nothing" : quoted(text)
+        case .list(let items): items.isEmpty ? "an empty list" : "a list"
+        case .mapping: "keys with values"
+        }
+    }
+}

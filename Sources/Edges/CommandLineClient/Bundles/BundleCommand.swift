@@ -1,0 +1,134 @@
+import ArgumentParser
+import BPMNModel
+import BPMNParsing
+import Bundles
+import JSON
+
+/// `bundle`: jobs in a YAML file.
+struct BundleCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "bundle",
+        abstract: "Check, run and show bundles of jobs.",
+        discussion: """
+            A bundle is a file NAME.bundle.yaml. Deployed, it is a process like any other: "thalweg start", \
+            "instances", "incidents" and "processes" work on it.
+            """,
+        subcommands: [BundleLintCommand.self, BundleRunCommand.self, BundleShowCommand.self, BundleSchemaCommand.self]
+    )
+
+    /// The path of a bundle's file, as an argument.
+    @Sendable
+    static func file(_ path: String) throws -> String {
+        guard BundleFile.isNamed(path) else {
+            throw ValidationError("Expected a file whose name ends in .bundle.yaml; rename it")
+        }
+        return path
+    }
+
+    static func read(_ path: String) throws(ClientFailure) -> [UInt8] {
+        try FileContents.read(path, limit: FileContents.deploymentBytesLimit)
+    }
+
+    static func compile(_ path: String) throws(ClientFailure) -> CompiledBundle {
+        let file = try Self.read(path)
+        do {
+            return try CompiledBundle.compile(file, fileName: path)
+        } catch {
+            throw .refused(error.description)
+        }
+    }
+
+    /// Prints a file. Only a terminal is spared its control characters.
+    static func print(_ file: [UInt8]) throws(ClientFailure) {
+        let text = String(decoding: file.last == UInt8(ascii: "\n") ? file.dropLast() : file[...], as: UTF8.self)
+        try Console.line(Terminal.current().isOutputTerminal ? TerminalText.sanitizedLines(text) : text)
+    }
+}
+
+/// `bundle lint`.
+struct BundleLintCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "lint",
+        abstract: "Check bundles without a server, as \"thalweg lint\" does.",
+        discussion: """
+            Each finding is one line with file, line, step and reason. The exit code is 1 if there is any.
+
+            Example:
+              thalweg bundle lint nightly.bundle.yaml
+            """
+    )
+
+    @Argument(help: ArgumentHelp("Bundles.", valueName: "file"), completion: .file(), transform: BundleCommand.file)
+    var files: [String]
+
+    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    var isJSON = false
+
+    func run() throws { try LintCommand.check(self.files, isJSON: self.isJSON) }
+}
+
+/// `bundle show`.
+struct BundleShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show",
+        abstract: "Print a deployed bundle, or the BPMN model of a bundle.",
+        discussion: """
+            With a name, it prints the file as it was deployed. With a file, it prints the model that the file \
+            compiles to, and needs no server.
+
+            Examples:
+              thalweg bundle show nightly --version 3 | diff - nightly.bundle.yaml
+              thalweg bundle show nightly --bpmn
+              thalweg bundle show nightly.bundle.yaml > nightly.bpmn
+            """
+    )
+
+    @Argument(help: ArgumentHelp("The name of a deployed bundle, or a file.", valueName: "bundle"), completion: .file())
+    var bundle: String
+
+    @Option(help: "Version of the deployed bundle. Default: the latest.")
+    var version: Int?
+
+    @Flag(name: .customLong("bpmn"), help: "Print the model instead of the file.")
+    var isModel = false
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        if BundleFile.isNamed(self.bundle) {
+            return try ClientCommands.readingFiles(isJSON: self.common.isJSON) {
+                try BundleCommand.print(BundleCommand.compile(self.bundle).model)
+            }
+        }
+        try await self.common.perform { session in
+            var search = SearchRequest(collection: "/process-definitions", subject: "processes")
+            search.filter["processDefinitionId"] = .string(self.bundle)
+            search.filter["version"] = self.version.map { .integer($0) }
+            if self.version == nil { search.filter["isLatestVersion"] = .bool(true) }
+            let subject = "bundle \(self.bundle)" + (self.version.map { ", version \($0)," } ?? "")
+            guard let item = try SearchPage(try await session.connection.send(search.page(limit: 1))).items.first else {
+                throw ClientFailure.refused("\(subject) was not found; 'thalweg processes' lists what is deployed")
+            }
+            let key = item.text("processDefinitionKey")
+            let request =
+                self.isModel
+                ? APIRequest(method: .get, path: "/process-definitions/\(key)/xml", subject: subject)
+                : APIRequest(method: .get, root: APIRequest.ownRoot, path: "/bundles/\(key)/source", subject: subject)
+            try BundleCommand.print(try await session.connection.response(to: request).body)
+        }
+    }
+}
+
+/// `bundle schema`.
+struct BundleSchemaCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "schema",
+        abstract: "Print the JSON Schema of bundles, for editors.",
+        discussion: """
+            Example:
+              thalweg bundle schema > bundle.schema.json
+            """
+    )
+
+    func run() throws { try ClientCommands.readingFiles(isJSON: false) { try BundleCommand.print(BundleSchema.text) } }
+}

@@ -1,0 +1,187 @@
+import ArgumentParser
+import Bundles
+import JSON
+
+/// `bundle run`: deploys a bundle, starts it, and follows the run.
+struct BundleRunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run",
+        abstract: "Deploy a bundle, start it, and follow the run.",
+        discussion: """
+            A bundle that has changed gets a new version, which all later runs use. Further files are deployed with it.
+
+            The run's key goes to standard output, followed by its outputs when it has completed. The steps are told \
+            on standard error. The exit code is 1 if the run stops at an incident or is cancelled. Ctrl-C does not \
+            end the run.
+
+            Examples:
+              thalweg bundle run nightly.bundle.yaml --input day=2027-01-31
+              thalweg bundle run nightly.bundle.yaml upload.bundle.yaml --variables @inputs.json --detach
+
+            With --json one document is printed, with the members processInstanceKey, state, outputs and incidents.
+            """
+    )
+
+    @Argument(help: "The bundle to run.", completion: .file(), transform: BundleCommand.file)
+    var file: String
+
+    @Argument(help: ArgumentHelp("What it calls.", valueName: "other-file"), completion: .file())
+    var others: [String] = []
+
+    @Option(
+        name: .customLong("input"),
+        help: ArgumentHelp("An input (repeatable). Lists and objects are JSON.", valueName: "name=value")
+    )
+    var inputs: [String] = []
+
+    @OptionGroup var variables: VariablesOption
+
+    @Flag(name: .customLong("detach"), help: "Do not follow the run.")
+    var isDetached = false
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await self.common.perform { session in
+            let bundle = try BundleCommand.compile(self.file)
+            let variables = try Self.variables(self.inputs, over: try self.variables.load(), of: bundle)
+            let connection = session.connection
+            let form = try DeployCommand.form(
+                of: [self.file] + self.others,
+                tenantID: connection.tenant,
+                read: BundleCommand.read
+            )
+            // Models come in the order of their files.
+            let deployed = try await connection.send(.deploy(form)).member("deployments")?.arrayValue?.first
+            let version = deployed?.member("processDefinition")?.member("processDefinitionVersion")?.integerValue
+            let started = try await connection.send(
+                .start(
+                    processID: bundle.name,
+                    version: version,
+                    variables: variables,
+                    awaitTimeout: nil,
+                    idempotencyKey: nil
+                )
+            )
+            let key = started.text("processInstanceKey")
+            if self.isDetached || !session.isJSON { try session.show(started) { [key] } }
+            if self.isDetached { return }
+            var run = BundleRun(key: key, stepIDs: bundle.stepIDs, session: session)
+            try await run.follow()
+        }
+    }
+
+    /// Each `name=value` as its input's type wants it. Whether it is right is the server's to say.
+    static func variables(
+        _ assignments: [String],
+        over given: JSONValue?,
+        of bundle: CompiledBundle
+    ) throws(ClientFailure) -> JSONValue {
+        var object = given?.objectValue ?? JSONObject()
+        for assignment in assignments {
+            let name = String(assignment.prefix { $0 != "=" })
+            guard name != assignment else { throw .usage("Expected name=value after --input, but got \(assignment)") }
+            let text = String(assignment.dropFirst(name.count + 1))
+            let isText = bundle.inputs.first { $0.name == name }?.type.isText ?? true
+            object.set(name, (isText ? nil : try? JSONParser.parse(Array(text.utf8))) ?? .string(text))
+        }
+        let names = bundle.inputs.map(\.name)
+        if let strange = object.keys.first(where: { !names.contains($0) }) {
+            let known = names.isEmpty ? "It has none." : "It has: \(names.joined(separator: ", "))."
+            let hint = Spelling.hint(for: strange, among: names) ?? known
+            throw .usage("Expected an input of \(bundle.name), but got '\(strange)'. \(hint)")
+        }
+        return .object(object)
+    }
+}
+
+/// Follows a run until it has ended, or waits for an operator.
+private struct BundleRun {
+    let key: String
+    let stepIDs: [String]
+    let session: Session
+    /// What was last told of each step.
+    var told: [String: String] = [:]
+
+    mutating func follow() async throws {
+        while true {
+            let began = ContinuousClock.now
+            let instance = try await self.session.connection.send(.processInstance(self.key))
+            let hasEnded = !instance.text("endDate").isEmpty
+            let incidents = hasEnded ? [] : try await self.incidents()
+            if !self.session.isJSON { try await self.tellSteps() }
+            if hasEnded || !incidents.isEmpty { return try await self.end(instance.text("state"), incidents) }
+            // Counting the steps of a long loop takes the server a while.
+            try await Task.sleep(for: max(.milliseconds(250), min(began.duration(to: .now) * 10, .seconds(10))))
+        }
+    }
+
+    /// Those of what it has called, too.
+    private func incidents() async throws -> [JSONValue] {
+        var search = SearchRequest(collection: "/process-instances/\(self.key)/incidents", subject: "incidents")
+        search.filter["state"] = .string("ACTIVE")
+        return try SearchPage(try await self.session.connection.send(search.page(limit: 10))).items
+    }
+
+    private mutating func tellSteps() async throws {
+        let path = "/process-instances/\(self.key)/statistics/element-instances"
+        let answer = try await self.session.connection.send(.init(method: .get, path: path, subject: "run \(self.key)"))
+        let counts = try SearchPage(answer).items
+        let width = self.stepIDs.map(\.count).max() ?? 0
+        for id in self.stepIDs {
+            guard let item = counts.first(where: { $0.text("elementId") == id }) else { continue }
+            let text = Self.state(item)
+            if self.told.updateValue(text, forKey: id) != text {
+                Console.note("  \(TerminalText.padded(id, to: width))  \(text)")
+            }
+        }
+    }
+
+    private static func state(_ item: JSONValue) -> String {
+        func count(_ name: String) -> Int { item.member(name)?.integerValue ?? 0 }
+        let parts = [
+            ("done", count("completed")), ("under way", count("active") - count("incidents")),
+            ("stopped", count("incidents")), ("failed or cancelled", count("canceled")),
+        ].filter { $0.1 > 0 }
+        if parts.count == 1, parts[0].1 == 1 { return parts[0].0 }
+        return parts.map { "\(TerminalText.grouped($0.1)) \($0.0)" }.joined(separator: ", ")
+    }
+
+    private func end(_ state: String, _ incidents: [JSONValue]) async throws {
+        let outputs = state == "COMPLETED" ? try await self.outputs() : nil
+        var document = JSONFields()
+        document["processInstanceKey"] = .string(self.key)
+        document["state"] = .string(state)
+        document["outputs"] = outputs ?? .null
+        document["incidents"] = .array(incidents)
+        try self.session.show(document.value) {
+            outputs.map { [TerminalText.sanitizedLines(String(decoding: $0.serializedPretty(), as: UTF8.self))] } ?? []
+        }
+        guard state != "COMPLETED" else { return }
+        guard !incidents.isEmpty else { throw ClientFailure.refused("run \(self.key) was cancelled") }
+        let lines = incidents.flatMap { ["  \($0.text("elementId")): \($0.text("errorMessage"))", self.advice($0)] }
+        throw ClientFailure.refused((["run \(self.key) has stopped"] + lines).joined(separator: "\n"))
+    }
+
+    private func advice(_ incident: JSONValue) -> String {
+        let hasJob = !incident.text("jobKey").isEmpty
+        guard hasJob || incident.text("errorType") != "UNHANDLED_ERROR_EVENT" else {
+            return "    It has failed for good. End it with: thalweg cancel \(self.key)"
+        }
+        return
+            "    Repair the cause, then: thalweg resolve \(incident.text("incidentKey"))\(hasJob ? " --retries 1" : "")"
+    }
+
+    private func outputs() async throws -> JSONValue? {
+        var search = SearchRequest.variables(processInstanceKey: self.key)
+        search.filter["scopeKey"] = .string(self.key)
+        search.filter["name"] = .string("outputs")
+        let connection = self.session.connection
+        guard let found = try SearchPage(try await connection.send(search.page(limit: 1))).items.first else {
+            return nil
+        }
+        // A search cuts long values short.
+        let request = APIRequest(method: .get, path: "/variables/\(found.text("variableKey"))", subject: "the outputs")
+        return try JSONText.parse(Array(try await connection.send(request).text("value").utf8))
+    }
+}

@@ -1,0 +1,58 @@
+import BPMNModel
+import BPMNParsing
+import Bundles
+import Gateway
+import NIOHTTP1
+import ProcessEngine
+
+/// What bundles have beyond what every process has.
+enum BundleRoutes {
+    static let routes = [
+        // Editors fetch it without credentials.
+        Route(.GET, "/thalweg/v1/bundles/schema.json") { _ in
+            Response.bytes(BundleSchema.text, contentType: "application/schema+json")
+        }
+        .needing(.open)
+        .described(.init("Get the JSON Schema of bundles", answers: [.other("application/schema+json")])),
+        Route(.GET, "/thalweg/v1/bundles/{processDefinitionKey}/source", source)
+            .needing(.login)
+            .described(.init("Get the file of a deployed bundle", answers: [.other("application/yaml")])),
+    ]
+
+    /// Bundles whose findings one answer tells.
+    private static let refusalLimit = 10
+
+    /// The files of a deployment, with each bundle's model in its place. No group ever sees YAML (decision 150).
+    static func compiled(_ resources: [DeploymentResource]) throws(Problem) -> [DeploymentResource] {
+        var resources = resources
+        var refusals: [String] = []
+        var bytes = 0
+        for (place, resource) in resources.enumerated() where BundleFile.isNamed(resource.name) {
+            do {
+                resources[place].content = try CompiledBundle.compile(resource.content, fileName: resource.name).model
+                bytes += resources[place].content.count
+            } catch {
+                refusals.append(error.description)
+            }
+            if bytes > CommandSize.deploymentBytes {
+                throw .invalid(
+                    "Expected bundles that compile to at most \(CommandSize.deploymentBytes) bytes in one deployment, "
+                        + "but got more; deploy fewer files at once"
+                )
+            }
+            if refusals.count == Self.refusalLimit { break }
+        }
+        guard refusals.isEmpty else { throw .invalid(refusals.joined(separator: "\n")) }
+        return resources
+    }
+
+    @Sendable
+    private static func source(_ call: Call) async throws -> Response {
+        let key = try call.key("processDefinitionKey")
+        let model = try await call.queries { try await $0.definitionXML(key, consistency: $1) }
+        guard let source = model.flatMap(CompiledBundle.source) else {
+            throw Problem.notFound("Expected a bundle with key '\(key)', but found none")
+        }
+        return try Response.bytes(source, contentType: "application/yaml").answering(call)
+    }
+}

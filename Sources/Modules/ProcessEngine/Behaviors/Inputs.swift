@@ -1,0 +1,42 @@
+import BPMNModel
+import FEEL
+import Records
+
+extension Execution {
+    /// The first variables of an instance, checked and with the defaults of the inputs that its process declares.
+    ///
+    /// - Throws: `StepFailure`, with a line for each input that is missing or wrong.
+    func withInputs(_ given: VariableDocument, of process: CompiledProcess) throws -> VariableDocument {
+        let inputs = process.model.elements[0].inputs
+        guard !inputs.isEmpty else { return given }
+        var document = given
+        var earlier = FEELContext()
+        var faults: [String] = []
+        for input in inputs {
+            let place = document.entries.firstIndex { $0.name.hasSameBytes(as: input.name) }
+            var json = place.map { document.entries[$0].value } ?? Array("null".utf8)
+            if json.elementsEqual("null".utf8), let fallback = input.fallback {
+                json = VariableConversion.json(of: try evaluateStatic(fallback, process: process, variables: earlier))
+                if let place { document.entries.remove(at: place) }
+                document.entries.append(.init(name: input.name, value: json))
+            }
+            let value = try VariableConversion.value(of: json)
+            earlier[input.name] = value
+            guard try !accepts(value, as: input, of: process) else { continue }
+            let got = value == .null ? "none" : String(decoding: json.prefix(100), as: UTF8.self)
+            faults.append(
+                "Expected \(input.expectation) as the input '\(input.name)' of '\(process.model.id)', but got \(got)"
+            )
+        }
+        guard faults.isEmpty else {
+            throw StepFailure(type: .calledElement, message: faults.prefix(100).joined(separator: "\n"))
+        }
+        return document
+    }
+
+    private func accepts(_ value: FEELValue, as input: ProcessInput, of process: CompiledProcess) throws -> Bool {
+        guard value != .null else { return !input.isRequired }
+        guard let check = input.check else { return true }
+        return try evaluateStatic(check, process: process, variables: FEELContext([("value", value)])) == .boolean(true)
+    }
+}

@@ -1,0 +1,77 @@
+import BPMNModel
+import Identifiers
+import Records
+
+/// What a job's policy makes of its attempts (decision 151). Jobs without one do not come here.
+extension Execution {
+    /// The policy of a job. For a process without any, it is not looked for.
+    func policy(of job: JobRecord, in record: ProcessInstanceRecord) throws -> JobPolicy? {
+        let policies = try process(record.definitionKey).jobPolicies
+        return policies.isEmpty || job.role != .element ? nil : policies[TextID(job.elementID)]
+    }
+
+    /// The variables that a worker gets with a job.
+    func variables(
+        at element: ElementInstanceRecord,
+        under policy: JobPolicy?,
+        only names: [String]
+    ) throws -> VariableDocument {
+        let chain = policy?.isIsolated ?? false ? [element.key] : try scopeChain(element)
+        return try visibleVariables(chain: chain, instance: element.processInstanceKey, only: names)
+    }
+
+    /// A worker's report of a failure, with the retries and the wait that the policy allows.
+    func judged(
+        _ reported: Command.FailJob,
+        of job: JobRecord,
+        at active: ActiveElement,
+        by policy: JobPolicy
+    ) -> Command.FailJob {
+        var failure = reported
+        guard reported.retries != job.retries else {
+            // The worker hands the job back untried.
+            if reported.retryBackOffMilliseconds <= 0 { failure.retryBackOffMilliseconds = policy.delay }
+            return failure
+        }
+        var attempt = job.activations
+        if case .literal(let text)? = active.element.job?.retries, let attempts = Int32(text) {
+            attempt = Int32(clamping: Int64(attempts) - Int64(job.retries) + 1)
+        }
+        // Jobs that fail together are to come back apart, and a replay is to give the same.
+        let hash = StableHash.of(Array("\(job.key) \(job.activations) jitter".utf8))
+        let wait = policy.wait(afterAttempt: attempt, chance: Double(hash.magnitude % 1_009) / 1_008)
+        failure.retryBackOffMilliseconds = max(wait, reported.retryBackOffMilliseconds)
+        let next = now.later(by: failure.retryBackOffMilliseconds)
+        let isTooLate = policy.maxDuration.map { next > job.createdAt.later(by: $0) } ?? false
+        let goesOn = !isTooLate && policy.retries(code: CodedFailure(reported.errorMessage).code)
+        failure.retries = goesOn ? min(reported.retries, max(job.retries, 1) - 1) : 0
+        return failure
+    }
+
+    /// Makes a failed attempt of an activation that has run out, if the job's policy limits its attempts' time.
+    ///
+    /// - Returns: whether it did.
+    func failsByTimeout(_ job: JobRecord) throws -> Bool {
+        guard let record = try state.processInstance(job.processInstanceKey), record.suspendedAt == nil,
+            try policy(of: job, in: record)?.timeout != nil
+        else { return false }
+        let message = "TIMEOUT: worker '\(job.worker.prefix(200))' did not answer in time"
+        _ = try failJob(job.key, .init(retries: max(job.retries, 1) - 1, errorMessage: message), lease: nil)
+        return true
+    }
+}
+
+/// The message of a failed job, `CODE: text`, in its parts. Any other message has the code `FAILED`.
+struct CodedFailure {
+    var code = "FAILED"
+    var text: String
+
+    init(_ message: String) {
+        self.text = message
+        let head = message.prefix(65).prefix { $0.isASCII && ($0.isUppercase || $0.isNumber || $0 == "_") }
+        let rest = message[head.endIndex...]
+        guard head.first?.isLetter ?? false, head.count <= 64, rest.isEmpty || rest.first == ":" else { return }
+        self.code = String(head)
+        self.text = rest.dropFirst().trimmingSpaces()
+    }
+}
