@@ -233,6 +233,12 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "Bundles",
+            dependencies: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", yams],
+            path: "Sources/Edges/Bundles",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Channels",
             dependencies: [
                 "Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON",
@@ -258,8 +264,8 @@ let package = Package(
         .target(
             name: "CommandLineClient",
             dependencies: [
-                "BPMNParsing", "BuiltInJobs", "ClusterCertificates", "FEEL", "JSON", "ProcessKit", argumentParser,
-                nioCore, nioHTTP1, nioPosix,
+                "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "FEEL", "JSON",
+                "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nioSSL, yams,
                 .product(name: "Subprocess", package: "swift-subprocess"),
@@ -298,6 +304,7 @@ let package = Package(
         .target(
             name: "HTTPAPI",
             dependencies: [
+                "BPMNModel", "BPMNParsing", "Bundles",
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
                 "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners", "Schedules",
                 hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
@@ -425,7 +432,7 @@ let package = Package(
         .testTarget(
             name: "ProcessEngineTests",
             dependencies: [
-                "Alarms", "BPMNModel", "BPMNParsing", "ClusterState", "FEEL", "Identifiers", "Identity",
+                "Alarms", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers", "Identity",
                 "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules",
                 "StateStore",
             ],
@@ -438,6 +445,12 @@ let package = Package(
             dependencies: ["BPMNModel", "BPMNParsing", "Randomness"],
             path: "Tests/Edges/BPMNParsingTests",
             exclude: ["Models"],
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "BundlesTests",
+            dependencies: ["BPMNParsing", "Bundles"],
+            path: "Tests/Edges/BundlesTests",
             swiftSettings: settings
         ),
         .testTarget(
@@ -470,7 +483,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "Authentication", "Identity",
+                "Authentication", "Bundles", "Identity",
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL",
                 "HTTPAPI", "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
                 "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,

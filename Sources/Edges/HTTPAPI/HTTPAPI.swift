@@ -82,7 +82,7 @@ package enum HTTPAPI {
             + ConditionRoutes.routes + IncidentRoutes.routes + InstanceChangeRoutes.routes + ResourceRoutes.routes
             + InstanceViewRoutes.routes + ElementStatisticsRoutes.routes + WaitStateRoutes.routes
             + ExpressionRoutes.routes + BatchRoutes.routes + AlarmRoutes.routes + NodeRoutes.routes
-            + BackupRoutes.routes + SettingRoutes.routes + ScheduleRoutes.routes
+            + BackupRoutes.routes + SettingRoutes.routes + ScheduleRoutes.routes + BundleRoutes.routes
             + VariableRoutes.routes + UserTaskRoutes.routes + ClusterRoutes.routes + AdministrationRoutes.routes
             + PlacementRoutes.routes + RunnerRoutes.routes + ConnectionRoutes.routes
             + ComparisonRoutes.routes + QuarantineRoutes.routes + OperationRoutes.routes + UnsupportedRoutes.routes

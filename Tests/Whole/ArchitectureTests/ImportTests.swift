@@ -103,6 +103,8 @@ enum Project {
             isPure: true
         ),
         "BPMNParsing": Rule(ours: ["BPMNModel", "CExpat", "FEEL"], isPure: true),
+        // Compiles bundles to models. It reads YAML with the library in C that Yams brings.
+        "Bundles": Rule(ours: ["BPMNModel", "BPMNParsing", "FEEL", "JSON"], others: ["CYaml"], isPure: true),
         // What is asked of members whose states are compared, and what follows from their answers.
         "Comparison": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
         "Gateway": Rule(
@@ -158,6 +160,7 @@ enum Project {
         "Fleet": Rule(ours: ["JSON"], others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "HTTPAPI": Rule(
             ours: [
+                "BPMNModel", "BPMNParsing", "Bundles",
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
                 "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners", "Schedules",
             ],
@@ -168,7 +171,10 @@ enum Project {
         ),
         // Models are checked without a server, by the same code.
         "CommandLineClient": Rule(
-            ours: ["BPMNParsing", "BuiltInJobs", "ClusterCertificates", "FEEL", "JSON", "ProcessKit"],
+            ours: [
+                "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "FEEL", "JSON",
+                "ProcessKit",
+            ],
             others: [
                 "ArgumentParser", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Subprocess",
                 "SystemPackage", "Yams",
@@ -238,10 +244,9 @@ enum Project {
         let rooms = pureRooms.union(["CLibraries", "Drivers", "Edges", "Kits", "Tools"])
         for file in try Project.files(in: "Sources") {
             #expect(rooms.contains(file.room), "\(file.path)")
-            // The one exception reads XML with a library in C.
-            guard let rule = Self.rules[file.target], !["BPMNParsing", "Linearizability"].contains(file.target) else {
-                continue
-            }
+            // The first two read XML and YAML with libraries in C.
+            let exceptions = ["BPMNParsing", "Bundles", "Linearizability"]
+            guard let rule = Self.rules[file.target], !exceptions.contains(file.target) else { continue }
             #expect(rule.isPure == pureRooms.contains(file.room), "\(file.path)")
         }
     }
