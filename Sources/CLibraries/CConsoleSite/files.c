@@ -203,6 +203,9 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/pages/processes.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/processes.mjs"
     , 0}},
+    {"assets/pages/quotas.mjs", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/pages/quotas.mjs"
+    , 0}},
     {"assets/pages/resolution.mjs", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/pages/resolution.mjs"
     , 0}},

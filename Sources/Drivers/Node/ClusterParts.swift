@@ -60,6 +60,7 @@ struct ClusterParts: Sendable {
                 comparison: base.comparisonAnswers,
                 queries: PlacedQueries(base: base),
                 changes: changes,
+                inspection: NodeInspection(base, monitor: monitor),
                 reports: base.reports,
                 clock: base.clock,
                 logger: logger

@@ -12,6 +12,7 @@ package final class ThalwegNode: Sendable {
     package let commands: NodeCommands
     package let queries: NodeQueries
     package let changes: NodeChanges
+    package let inspection: NodeInspection
     package let status: NodeStatus
     package let health: NodeHealth
     package let identities: NodeIdentities
@@ -37,6 +38,7 @@ package final class ThalwegNode: Sendable {
         commands = NodeCommands(groups: base.groups)
         queries = NodeQueries(placed: PlacedQueries(base: base))
         changes = parts.cluster?.changes ?? NodeChanges(base)
+        inspection = NodeInspection(base, monitor: parts.monitor)
         status = NodeStatus(
             configuration: configuration,
             folder: base.folder,

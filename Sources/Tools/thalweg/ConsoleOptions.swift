@@ -51,7 +51,7 @@ struct ConsoleOptions: ParsableArguments {
         var services = ConsoleServices()
         (services.name, services.colour) = (consoleName, consoleColour.flatMap(ClusterColour.init))
         services.addresses = consoleUrl.compactMap(Origin.init)
-        (services.changes, services.log) = (node.changes, LineLogHandler.recent)
+        (services.changes, services.inspection) = (node.changes, node.inspection)
         guard !fleetAllow.isEmpty else { return services }
         let path = "\(data)/\(Self.fleetFile)"
         do {

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Foundation
 import Glibc
-import HTTPAPI
 import Logging
+import Node
 
 /// Writes one line per message to standard error: time, level, text, then the metadata as `key=value`.
 ///
@@ -53,7 +53,7 @@ struct LineLogHandler: LogHandler {
         )
         // One line is one message: whatever is logged cannot pretend to be another.
         var bytes = Array(line(of: entry).utf8.map { $0 < 32 ? 32 : $0 })
-        Self.recent.add(bytes)
+        Self.recent.add(bytes, level: entry.level)
         bytes.append(UInt8(ascii: "\n"))
         _ = write(STDERR_FILENO, bytes, bytes.count)
     }

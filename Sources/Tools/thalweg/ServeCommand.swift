@@ -193,6 +193,7 @@ struct ServeCommand: AsyncParsableCommand {
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
         configuration.actsAsNextRelease = actAsNextRelease
+        configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         try await serve(configuration, until: stop, logger: logger)
     }

@@ -49,6 +49,7 @@ import Testing
                 ForwardedErrand(id: .gateway(gateway, sequence: 4), errand: .transferLeadership(to: nil), timeout: 7)
             ),
             .compareState(group: 1, session: .max, .values(table: "job", keys: [RowKey([.integer(7)])])),
+            .figuresWanted, .logWanted(after: 12),
         ]
         for request in requests { #expect(try ForwardedRequest(decoding: request.encoded()) == request) }
     }

@@ -83,14 +83,4 @@ import Testing
 
         held.append(try seats.take(for: "ada"))
     }
-
-    @Test func `the log keeps its last lines, and begins anew for who has read an earlier process`() {
-        let log = RecentLog()
-
-        for number in 1...1_500 { log.add(Array("line \(number)".utf8)) }
-
-        #expect(log.lines(after: 1_498).map(\.text) == ["line 1499", "line 1500"])
-        #expect(log.lines(after: 0).first?.text == "line 501")
-        #expect(log.lines(after: 9_000).count == 1_000)
-    }
 }

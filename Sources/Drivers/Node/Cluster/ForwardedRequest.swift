@@ -42,6 +42,9 @@ enum ForwardedRequest: Hashable, Sendable {
     case confirmIdentities
     /// The sender has no replica of the group, and clients that listen; answered by `NodeChanges`.
     case changesWanted(group: GroupID, after: LogIndex?)
+    /// Somebody looks at the receiver through the sender; answered by `NodeInspection`, like `logWanted`.
+    case figuresWanted
+    case logWanted(after: Int)
 
     static let version: UInt8 = 2
 
@@ -74,15 +77,13 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(group)
             writer.write(request.encoded())
         case .labels(let labels):
-            writer.write(UInt8(51))
-            writer.write(GroupID.cluster)
+            ForwardedRequest.begin(51, &writer)
             writer.write(labels.text)
         case .snapshotFailed(let group):
             writer.write(UInt8(4))
             writer.write(group)
         case .heartbeat(let heartbeat):
-            writer.write(UInt8(40))
-            writer.write(GroupID.cluster)
+            ForwardedRequest.begin(40, &writer)
             heartbeat.write(to: &writer)
         case .crashes(let records):
             writer.write(UInt8(5))
@@ -103,8 +104,7 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(session)
             question.write(to: &writer)
         case .nodeReported(let report):
-            writer.write(UInt8(10))
-            writer.write(GroupID.cluster)
+            ForwardedRequest.begin(10, &writer)
             report.write(to: &writer)
         case .query(let group, let query, let isStale):
             writer.write(UInt8(11))
@@ -115,11 +115,19 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(UInt8(80))
             writer.write(group)
             writer.write(after) { $0.write($1) }
-        case .confirmIdentities:
-            writer.write(UInt8(70))
-            writer.write(GroupID.cluster)
+        case .confirmIdentities: ForwardedRequest.begin(70, &writer)
+        case .figuresWanted: ForwardedRequest.begin(81, &writer)
+        case .logWanted(let after):
+            ForwardedRequest.begin(82, &writer)
+            writer.write(after)
         }
         return writer.bytes
+    }
+
+    /// The head of a request that concerns no group of instances.
+    private static func begin(_ kind: UInt8, _ writer: inout ByteWriter) {
+        writer.write(kind)
+        writer.write(GroupID.cluster)
     }
 
     private static func write(_ records: [CrashRecord], to writer: inout ByteWriter) {
@@ -220,6 +228,8 @@ enum ForwardedRequest: Hashable, Sendable {
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
         case 80: self = .changesWanted(group: group, after: try reader.optional { try $0.logIndex() })
+        case 81: self = .figuresWanted
+        case 82: self = .logWanted(after: try reader.int())
         case 70: self = .confirmIdentities
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))

@@ -19,6 +19,7 @@ struct PeerRequests: Sendable {
     let comparison: ComparisonAnswers
     let queries: PlacedQueries
     let changes: NodeChanges
+    let inspection: NodeInspection
     let reports: ReportExchange?
     let clock: NodeClock
     let logger: Logger
@@ -76,6 +77,8 @@ struct PeerRequests: Sendable {
             guard let runner = groups[group] else { return incoming.refuse() }
             Task { incoming.reply(await queries.answer(query, in: runner, isStale ? .stale : .linearizable)) }
         case .changesWanted(let group, let after): Task { await changes.answer(incoming, group: group, after: after) }
+        case .figuresWanted: incoming.reply(inspection.figuresAnswer)
+        case .logWanted(let after): Task { incoming.reply(inspection.logAnswer(after: after)) }
         case .confirmIdentities: Task { incoming.reply([await groups.cluster.confirmIdentities() ? 1 : 0]) }
         case .compareState(let group, let session, let question):
             Task { incoming.reply(ForwardedComparison.encode(await comparison.answer(question, group, session))) }

@@ -16,6 +16,8 @@ final class HealthRunner: Sendable {
     let clock = NodeClock()
     let startTime = NodeClock.wall
     let monitor: Mutex<HealthMonitor>
+    /// As of the last tick.
+    let figures: Mutex<NodeFigures>
     /// By channel.
     let attempts = Mutex<[String: (delivered: UInt64, failed: UInt64)]>([:])
     private let base: NodeBase
@@ -31,6 +33,7 @@ final class HealthRunner: Sendable {
         self.base = base
         self.right = right
         self.notifier = Mutex(notifier)
+        figures = Mutex(NodeFigures(startTime: startTime.rawValue))
         monitor = Mutex(HealthMonitor(node: base.node, policy: notifier.settings.policy, now: clock.now))
     }
 
@@ -84,12 +87,23 @@ final class HealthRunner: Sendable {
         return SharedAlarms(book: book, isCurrent: runner.view.withLock { $0.term == ledTerm && $0.damage == nil })
     }
 
+    private func note(_ facts: NodeFacts, certificateExpiry: Int64?) {
+        figures.withLock { figures in
+            figures.certificateExpiry = certificateExpiry.map { $0 * 1_000 }
+            figures.diskAvailableBytes = facts.disk.map { Int64(clamping: $0.available) }
+            figures.diskTotalBytes = facts.disk.map { Int64(clamping: $0.total) }
+            figures.memoryResidentBytes = facts.memory.map { Int64(clamping: $0.resident) }
+            figures.memoryLimitBytes = facts.memory.map { Int64(clamping: $0.limit) }
+        }
+    }
+
     private func run(_ sensors: HealthSensors) {
         var logged: [String: Severity] = [:]
         while signal.rest(seconds: Double(HealthMonitor.tickInterval) / 1_000) {
             let links = sensors.links()
             var facts = sensors.facts
             facts.links = links
+            note(facts, certificateExpiry: sensors.certificateExpiry)
             let (heartbeats, shared) = (arrived.withLock { exchange(&$0, with: [:]) }, shared)
             let (actions, own) = monitor.withLock { monitor in
                 for (node, (heartbeat, time)) in heartbeats { monitor.receive(heartbeat, from: node, now: time) }

@@ -170,6 +170,7 @@ extension Route {
             [
                 "GET /metrics", "GET ~/nodes", "GET ~/alarms", "GET ~/alarms/stream", "GET ~/alarms/history",
                 "GET ~/quarantine", "GET ~/cluster/status", "GET ~/cluster/members", "GET ~/cluster/placement",
+                "GET ~/nodes/{nodeId}",
             ]
         ),
         (

@@ -15,10 +15,17 @@ extension RouteManual {
                 ],
             ]
         ),
-        "GET ~/log": .init(
-            "Get this node's latest log lines",
+        "GET ~/nodes/{nodeId}": .init(
+            "Get a node's disk, memory and the expiry of its certificates",
+            gives: [
+                "nodeId": .integer, "startedAt": .date, "certificatesExpireAt": .date.orNull,
+                "diskAvailableBytes diskTotalBytes memoryResidentBytes memoryLimitBytes": .integer.orNull,
+            ]
+        ),
+        "GET ~/nodes/{nodeId}/log": .init(
+            "Get a node's latest log lines",
             query: ["after?": .integer(from: 0)],
-            gives: ["items": [["number": .integer, "text": .text]]]
+            gives: ["items": [["number": .integer, "level text": .text]]]
         ),
         "GET ~/events": .init(
             "Follow which instances change",

@@ -6,11 +6,7 @@ import ProcessEngine
 
 /// What a node says of itself, and of what the caller may do.
 enum AboutRoutes {
-    static let routes = [
-        Route(.GET, "/thalweg/v1/about", about).needing(.login),
-        // Lines name things of all tenants.
-        Route(.GET, "/thalweg/v1/log", log).needing(.administrator),
-    ]
+    static let routes = [Route(.GET, "/thalweg/v1/about", about).needing(.login)]
 
     @Sendable
     private static func about(_ call: Call) async throws -> Response {
@@ -48,19 +44,5 @@ enum AboutRoutes {
         }
         writer.endArray()
         writer.endObject()
-    }
-
-    @Sendable
-    private static func log(_ call: Call) async throws -> Response {
-        guard let log = call.backend.console.log else { throw Problem.unsupported("Reading the log") }
-        try call.checkQuery(["after"])
-        let given = call.queryValues("after").first ?? "0"
-        guard let after = Int(given), after >= 0 else {
-            throw Problem.invalid("Expected the number of a line for 'after', but got \(Problem.quoted(given))")
-        }
-        let items = log.lines(after: after).map {
-            JSONValue(members: ["number": .int(Int64($0.number)), "text": .string($0.text)])
-        }
-        return .bytes(JSONValue(members: ["items": .array(items)]).serialized(), contentType: "application/json")
     }
 }

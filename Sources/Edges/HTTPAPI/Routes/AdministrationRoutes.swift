@@ -176,7 +176,7 @@ enum AdministrationRoutes {
     }
 
     /// The node in the path: digits without a leading zero.
-    private static func node(_ call: Call) throws(Problem) -> UInt64 {
+    static func node(_ call: Call) throws(Problem) -> UInt64 {
         let text = call.parameter
         let isNumber = text.utf8.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
         guard isNumber, text.utf8.count <= 10, let node = UInt64(text), Self.nodeIDs.contains(node) else {

@@ -69,8 +69,7 @@ enum AlarmRoutes {
     @Sendable
     private static func stream(_ call: Call) async throws -> Response {
         let health = try call.health()
-        var response = Response(status: 200, contentType: "text/event-stream", fields: [("Cache-Control", "no-store")])
-        response.feed = { write in
+        return .events { write in
             var last: Listing?
             var quiet = 0
             while !Task.isCancelled {
@@ -86,7 +85,6 @@ enum AlarmRoutes {
                 try? await Task.sleep(for: streamInterval)
             }
         }
-        return response
     }
 
     @Sendable

@@ -4,10 +4,64 @@ import Identifiers
 import JSON
 import NIOHTTP1
 
-/// All members, with what each has said in its last heartbeat to the node that is asked.
+/// The members: how the node that is asked sees them, and what each says of itself.
 enum NodeRoutes {
-    static let routes = [Route(.GET, "/thalweg/v1/nodes", list)]
+    static let routes = [
+        Route(.GET, "/thalweg/v1/nodes", list),
+        Route(.GET, "/thalweg/v1/nodes/{nodeId}", figures),
+        // Lines name things of all tenants.
+        Route(.GET, "/thalweg/v1/nodes/{nodeId}/log", log).needing(.administrator),
+    ]
 
+    @Sendable
+    private static func figures(_ call: Call) async throws -> Response {
+        let node = try AdministrationRoutes.node(call)
+        let figures = try await Self.inspect(node, call) { try await $0.figures(of: node) }
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("nodeId", node)
+        writer.member("startedAt", DateTime.text(figures.startTime))
+        writer.optionalMember("certificatesExpireAt", figures.certificateExpiry.map { DateTime.text($0) })
+        for (name, bytes) in [
+            ("diskAvailableBytes", figures.diskAvailableBytes), ("diskTotalBytes", figures.diskTotalBytes),
+            ("memoryResidentBytes", figures.memoryResidentBytes), ("memoryLimitBytes", figures.memoryLimitBytes),
+        ] {
+            writer.member(name, bytes.map(JSONValue.int) ?? .null)
+        }
+        writer.endObject()
+        return .json(writer)
+    }
+
+    @Sendable
+    private static func log(_ call: Call) async throws -> Response {
+        let node = try AdministrationRoutes.node(call)
+        try call.checkQuery(["after"])
+        let given = call.queryValues("after").first ?? "0"
+        guard let after = Int(given), after >= 0 else {
+            throw Problem.invalid("Expected the number of a line for 'after', but got \(Problem.quoted(given))")
+        }
+        let items = try await Self.inspect(node, call) { try await $0.log(of: node, after: after) }.map {
+            JSONValue(members: ["number": .int(Int64($0.number)), "level": .string($0.level), "text": .string($0.text)])
+        }
+        return .bytes(JSONValue(members: ["items": .array(items)]).serialized(), contentType: "application/json")
+    }
+
+    private static func inspect<Value>(
+        _ node: UInt64,
+        _ call: Call,
+        ask: (any InspectionGateway) async throws -> Value
+    ) async throws -> Value {
+        guard let inspection = call.backend.console.inspection else { throw Problem.unsupported("Looking at nodes") }
+        do {
+            return try await ask(inspection)
+        } catch InspectionFailure.noMember {
+            throw Problem.notFound("Expected a member of this cluster, but node \(node) is none")
+        } catch InspectionFailure.unreachable(let reason) {
+            throw Problem(status: 502, title: "BAD_GATEWAY", detail: "Node \(node) does not answer: \(reason).")
+        }
+    }
+
+    /// With what each has said in its last heartbeat.
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
         let picture = try call.health().picture

@@ -104,9 +104,7 @@ class SpreadEventTests(unittest.TestCase):
         with node.client.events() as stream:
             last_id = stream.last_id
         node.client.complete(old)
-        node.kill()
-        node.launch()
-        node.wait_until_ready()
+        node.restart()
 
         with node.client.events(last_id=last_id) as stream:
             heard = stream.until(old)
@@ -143,16 +141,13 @@ class FleetTests(unittest.TestCase):
         return ("GET" if line.startswith("GET") else "POST", f"{FLEET}/{name}/{way}", body, {"Thalweg-Request": line})
 
     def test_the_token_stays_in_a_file_of_the_node_and_outlasts_a_restart(self):
-        self.node.kill()
-        self.node.launch()
-        self.node.wait_until_ready()
+        self.node.restart()
 
         about = self.ada.ask(*self.relayed("GET /thalweg/v1/about"))
 
         self.assertEqual(about, self.far.client.ask("GET", "/thalweg/v1/about"))
-        told = json.dumps(
-            [self.ada.ask("GET", FLEET), self.ada.search("audit-logs"), self.ada.ask("GET", "/thalweg/v1/log")]
-        )
+        log = self.ada.ask("GET", "/thalweg/v1/nodes/1/log")
+        told = json.dumps([self.ada.ask("GET", FLEET), self.ada.search("audit-logs"), log])
         self.assertNotIn(self.far.client.token, told)
         self.assertEqual(os.stat(f"{self.node.data}/fleet.json").st_mode & 0o777, 0o600)
 

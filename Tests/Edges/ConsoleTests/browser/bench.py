@@ -14,6 +14,7 @@ import time
 from playwright.sync_api import expect
 
 from browser import new_page
+from endurance import SLACK, growth
 from servers import Node, chain, example, model
 
 STRAIGHT = model("load", '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="e"/><endEvent id="e"/>')
@@ -124,7 +125,8 @@ def commit_to_pixel(node, page, options):
     )
 
 
-def first_page(node):
+def first_page(node, _, options):
+    node.client.deploy(example("one-task"))
     lengths = []
     for _ in range(5):
         page = new_page()
@@ -179,21 +181,44 @@ def large_diagram(node, page, options):
     yield name, f"{p95(lengths):.0f} ms (median {statistics.median(lengths):.0f})", "33 ms"
 
 
-def measure(options):
-    page, started = new_page(), multiprocessing.Value("q")
+def open_tab(node, page, options):
+    node.client.deploy(example("one-task"))
+    page.goto(f"{node.address}/#/about")
+    grown = growth(page, node.client, options.hours)
+    for name, title in [("usedSize", "bytes of the heap"), ("nodes", "nodes"), ("jsEventListeners", "listeners")]:
+        yield f"a tab open for {options.hours} h: more {title}", f"{grown[name]:,}", f"{SLACK[name]:,}"
+
+
+def under_load(node, page, options):
+    started = multiprocessing.Value("q")
     bodies = [{"processDefinitionId": "load", "variables": {"orderId": "7", "total": 40}}]
-    with Node() as node:
-        node.client.deploy(STRAIGHT, example("one-task"))
-        yield from first_page(node)
-        with beside(start_many, node.port, bodies, started):
-            time.sleep(2)
+    node.client.deploy(STRAIGHT, example("one-task"))
+    with beside(start_many, node.port, bodies, started):
+        time.sleep(2)
+        if "clients" in options.only:
             yield from cost_of_listeners(node, started, options)
+        if "pixel" in options.only:
             yield from commit_to_pixel(node, page, options)
+    if "list" in options.only:
         count = max(options.instances, started.value)
         start_many(node.port, bodies, multiprocessing.Value("q", started.value), count)
         yield from list_page(node, page, count)
-    with Node() as node:
-        yield from large_diagram(node, page, options)
+
+
+# Each has a server and a tab of its own.
+PARTS = {
+    ("first",): first_page,
+    ("clients", "pixel", "list"): under_load,
+    ("diagram",): large_diagram,
+    ("tab",): open_tab,
+}
+
+
+def measure(options):
+    for names, part in PARTS.items():
+        if set(names) & set(options.only):
+            with Node() as node, contextlib.closing(new_page()) as page:
+                yield from part(node, page, options)
 
 
 if __name__ == "__main__":
@@ -202,9 +227,11 @@ if __name__ == "__main__":
         "--quick", action="store_true", help="short turns, few samples, no more instances than the load makes"
     )
     parser.add_argument("--tokens", type=int, default=10_000, help="instances on the large diagram")
+    every = [name for names in PARTS for name in names]
+    parser.add_argument("--only", nargs="+", choices=every, default=every, help="leave out the other measurements")
     options = parser.parse_args()
-    sizes = (2, 5, 15, 0) if options.quick else (5, 10, 100, 1_000_000)
-    options.turns, options.seconds, options.samples, options.instances = sizes
+    sizes = (2, 5, 15, 0, 1) if options.quick else (5, 10, 100, 1_000_000, 8)
+    options.turns, options.seconds, options.samples, options.instances, options.hours = sizes
     # No child inherits the threads and pipes by which the browser is driven.
     multiprocessing.set_start_method("spawn")
     print(f"{'measurement':<60}{'found':<28}at most")

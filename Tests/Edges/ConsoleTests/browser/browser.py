@@ -27,8 +27,8 @@ def chromium():
     return playwright.chromium.launch(executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium"))
 
 
-def new_page(width=1440, locale="en", **options):
-    context = chromium().new_context(viewport={"width": width, "height": 900}, locale=locale, **options)
+def new_page(width=1440, height=900, locale="en", **options):
+    context = chromium().new_context(viewport={"width": width, "height": height}, locale=locale, **options)
     context.set_default_timeout(PATIENCE * 1_000)
     return context.new_page()
 
@@ -51,6 +51,10 @@ def answer(page, confirm, **fields):
     press(dialog, confirm)
 
 
+def choose_file(page, name, text):
+    page.locator("input[type=file]").set_input_files({"name": name, "mimeType": "text/plain", "buffer": text.encode()})
+
+
 def log_in(page, username, password=PASSWORD):
     page.get_by_label("User name").fill(username)
     page.get_by_label("Password").fill(password)
@@ -64,7 +68,7 @@ class BrowserTest(unittest.TestCase):
         self.faults = []
         self.addCleanup(lambda: self.assertEqual(self.faults, []))
 
-    def open(self, node, path="", user=None, **options):
+    def open(self, node, path="", user=None, before=None, **options):
         page = new_page(**options)
         self.addCleanup(page.context.close)
         self.addCleanup(self.picture, page, f"last/{self._testMethodName}")
@@ -75,6 +79,8 @@ class BrowserTest(unittest.TestCase):
         page.on(
             "response", lambda reply: reply.status == 400 and "/events" in reply.url and self.faults.append(reply.url)
         )
+        if before:
+            before(page)
         page.goto(f"{node.address}/#/{path}")
         if user:
             log_in(page, user)

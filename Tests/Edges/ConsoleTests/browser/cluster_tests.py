@@ -1,10 +1,13 @@
 """Looking after a cluster, its bad days, and other clusters."""
 
+import functools
+import json
+import pathlib
 import tempfile
 
 from playwright.sync_api import expect
 
-from browser import BrowserTest, answer, press, thorough
+from browser import BrowserTest, answer, choose_file, press, thorough
 from servers import Cluster, Node, eventually, example
 
 
@@ -26,8 +29,15 @@ class ClusterTests(BrowserTest):
         press(alarm, "Acknowledge")
         answer(page, "Acknowledge", Comment="seen")
         expect(page.locator(".alarm-list")).to_contain_text("acknowledged")
+        press(alarm, "Silence")
+        answer(page, "Silence")
+        expect(page.locator(".alarm-list")).to_contain_text("silenced")
         self.picture(page, "alarms-after-a-kill")
         self.check_accessibility(page)
+        self.go(page, f"cluster/log?node={cluster.nodes.index(leader) + 1}")
+        expect(page.locator(".problem")).to_contain_text("does not answer")
+        page.get_by_label("Node").select_option(str(cluster.nodes.index(survivor) + 1))
+        expect(page.locator(".log")).to_be_visible()
 
         self.go(page, f"instance/{instance}")
         next(node for node in cluster.running() if node is not survivor).kill()
@@ -44,9 +54,14 @@ class ClusterTests(BrowserTest):
 
     def test_an_operator_moves_the_lead_rehearses_backs_up_and_plans_a_window(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        cluster = self.enterContext(Cluster(first=["--backup-dir", folder, "--backup-every", "never"]))
+        told, alarms = pathlib.Path(folder, "told"), pathlib.Path(folder, "alarms.json")
+        channel = {"name": "bell", "type": "command", "command": ["/usr/bin/tee", f"{told}"]}
+        alarms.write_text(json.dumps({"channels": [channel]}))
+        first = ["--backup-dir", f"{folder}/backups", "--backup-every", "never", "--alarms", alarms]
+        cluster = self.enterContext(Cluster("--log-format", "json", first=first))
         page = self.open(cluster.nodes[0], "cluster")
 
+        expect(page.locator(".card", has_text="Machines").locator("td", has_text="free of")).to_have_count(3)
         page.get_by_role("button", name="Have it lead").first.click()
         answer(page, "Have it lead")
         self.expect_told(page, "leads.")
@@ -54,13 +69,24 @@ class ClusterTests(BrowserTest):
         press(page, "Rehearse it")
         answer(page, "Rehearse it")
         expect(page.locator("tbody .sign")).to_have_text(["Succeeded"] * 3)
+        choose_file(page, "report.json", "[]")
+        expect(page.get_by_role("alert")).to_contain_text("no report")
         self.go(page, "cluster/backups")
         press(page, "Back up now")
         expect(page.locator("tbody tr")).to_have_count(1)
         self.go(page, "cluster/log")
         page.get_by_label("Contains").fill("backup")
         expect(page.locator(".log li").first).to_contain_text("backup")
+        page.get_by_label("Contains").fill(cluster.nodes[2].data)
+        expect(page.locator(".log")).to_have_count(0)
+        page.get_by_label("Node").select_option("3")
+        line = page.locator(".log li").first
+        expect(line).to_have_attribute("data-level", json.loads(line.inner_text())["level"])
         self.go(page, "alarms")
+        press(page, "Test a channel")
+        answer(page, "Test a channel")
+        self.expect_told(page, "has taken the test")
+        self.assertTrue(told.exists())
         press(page, "Plan a maintenance window")
         answer(page, "Plan a maintenance window", Alarms="node-3", From="2099-01-01T22:00", Comment="new disk")
         silences = page.locator(".card", has_text="Silences")
@@ -74,12 +100,32 @@ class ClusterTests(BrowserTest):
         press(page.locator("tr", has_text="Learner"), "Remove")
         answer(page, "Remove the node", Type="4")
         self.expect_told(page, "Node 4 is removed.")
+        self.assertEqual(cluster.nodes[0].client.status("GET", "/thalweg/v1/nodes/9"), 404)
+
+        self.enterContext(cluster.joined(5))
+        press(page.locator("tr", has_text="Learner"), "Give it a vote")
+        answer(page, "Give it a vote")
+        self.expect_told(page, "Node 5 has a vote.")
+
+    def test_what_has_ended_the_server_twice_is_let_out_of_the_quarantine(self):
+        node = self.enterContext(Node("--trap-element", "Task_Work"))
+        node.client.deploy(example("one-task"))
+        for _ in range(2):
+            self.assertRaises(OSError, node.client.start, "one-task")
+            node.process.wait()
+            node.restart()
+        page = self.open(node, "cluster")
+
+        press(page.locator(".card", has_text="Quarantine"), "Try again")
+
+        expect(page.get_by_text("Nothing is kept from being executed.")).to_be_visible()
 
     @thorough
     def test_a_node_is_drained_and_a_group_is_added_and_moved(self):
         cluster = self.enterContext(Cluster(count=4, groups=2))
         page = self.open(cluster.nodes[0], "cluster/placement")
         last = page.locator(".card", has_text="Replicas").locator("tbody tr").last
+        placement = functools.partial(cluster.nodes[0].client.ask, "GET", "/thalweg/v1/cluster/placement")
 
         self.picture(page, "placement-of-several-groups")
         self.check_accessibility(page)
@@ -98,7 +144,9 @@ class ClusterTests(BrowserTest):
         answer(page, "Move")
 
         expect(page.locator("dialog")).to_have_count(0)
-        eventually(lambda: cluster.nodes[0].client.ask("GET", "/thalweg/v1/cluster/placement")["groups"][0]["isPinned"])
+        eventually(lambda: placement()["groups"][0]["isPinned"])
+        press(page, "Balance")
+        eventually(lambda: not placement()["groups"][0]["isPinned"])
 
     def test_another_cluster_is_added_steered_live_and_missed_when_it_is_gone(self):
         far = self.enterContext(Node("--auth"))
@@ -118,8 +166,7 @@ class ClusterTests(BrowserTest):
         card.get_by_role("link", name="plant").click()
         expect(page.locator(".which-cluster [data-colour=red]")).to_have_text("plant")
         self.go(page, "processes")
-        file = {"name": "a.bpmn", "mimeType": "text/xml", "buffer": example("one-task").encode()}
-        page.locator("input[type=file]").set_input_files(file)
+        choose_file(page, "a.bpmn", example("one-task"))
         self.expect_told(page, "deployed")
         instance = far.client.start("one-task")
         with page.expect_response(lambda reply: "events" in reply.request.headers.get("thalweg-request", "")) as stream:

@@ -2,14 +2,16 @@
 
 from playwright.sync_api import expect
 
-from browser import BrowserTest, answer, log_in, press
-from servers import PASSWORD, Client, Node, example
+from browser import BrowserTest, answer, choose_file, log_in, press
+from servers import PASSWORD, Client, Node, eventually, example
+
+DEFAULT = "tenants/%3Cdefault%3E"
 
 
 class LoginTests(BrowserTest):
     @classmethod
     def setUpClass(cls):
-        cls.node = cls.enterClassContext(Node("--auth"))
+        cls.node = cls.enterClassContext(Node("--auth", "--multi-tenancy"))
         cls.api = cls.node.client
         cls.key = cls.api.deploy(example("one-task"))["one-task"]
 
@@ -28,7 +30,7 @@ class LoginTests(BrowserTest):
         expect(page.get_by_text("One task")).to_be_visible()
 
     def test_what_was_typed_outlasts_the_end_of_the_session(self):
-        self.api.user("eve", "roles/operator", password=PASSWORD)
+        self.api.user("eve", "roles/operator", DEFAULT, password=PASSWORD)
         instance = self.api.start("one-task", note="old")
         page = self.open(self.node, f"instance/{instance}", user="eve")
         press(page, "Edit note")
@@ -46,7 +48,7 @@ class LoginTests(BrowserTest):
         expect(page.locator(".variables")).to_contain_text("a long thought")
 
     def test_a_reader_is_offered_no_action_and_is_refused_nothing(self):
-        self.api.user("rosa", "roles/reader", password=PASSWORD)
+        self.api.user("rosa", "roles/reader", DEFAULT, password=PASSWORD)
         instance = self.api.start("one-task", note="x")
         self.api.fail(instance, "no")
         page = self.open(self.node, user="rosa")
@@ -69,7 +71,7 @@ class LoginTests(BrowserTest):
         self.assertEqual(self.api.search("audit-logs", actorId="rosa", result="FAIL"), [])
 
     def test_a_clerk_has_tasks_and_tokens_until_the_account_is_deleted(self):
-        self.api.user("clerk", "roles/task-worker", password=PASSWORD)
+        self.api.user("clerk", "roles/task-worker", DEFAULT, password=PASSWORD)
         page = self.open(self.node, user="clerk")
         expect(page.locator(".menu a")).to_have_text(["Overview", "Tasks", "Accounts", "About"])
         self.go(page, "accounts")
@@ -87,6 +89,44 @@ class LoginTests(BrowserTest):
 
         expect(page.get_by_label("User name")).to_be_visible()
 
+    def test_an_administrator_makes_a_tenant_with_quotas_a_role_and_a_mapping_rule(self):
+        page = self.open(self.node, "accounts/mapping-rules", user="ada")
+
+        press(page, "Add a mapping rule")
+        answer(page, "Save", Id="on-call", Name="On call", Claim="groups", Value="ops")
+        press(page, "Edit on-call")
+        answer(page, "Save", Value="sre")
+        expect(page.locator("tr", has_text="on-call")).to_contain_text("sre")
+        made = [("role", "night", "Mapping rule", "on-call"), ("tenant", "shop", "User", "ada")]
+        for kind, name, sort, member in made:
+            page.get_by_role("link", name=f"{kind.title()}s").click()
+            press(page, f"Add a {kind}")
+            answer(page, "Save", Id=name, Name=name.title())
+            page.get_by_role("link", name=name).click()
+            press(page, "Add a member")
+            answer(page, "Save", Type=sort, User=member)
+            expect(page.locator(".card tr", has_text=member)).to_contain_text(sort)
+        self.go(page, "processes")
+        page.get_by_label("Deploy for tenant").fill("shop")
+        choose_file(page, "a.bpmn", example("one-task", "sold"))
+        expect(page.locator("tr", has_text="sold")).to_contain_text("shop")
+        self.api.start("sold", tenant="shop")
+        self.go(page, "accounts/quotas")
+        press(page, "Set the quotas of shop")
+        answer(page, "Save", Running="1", Stored="5000000")
+
+        expect(page.locator("tr", has_text="shop")).to_contain_text("1 of 1, full")
+        expect(page.locator("tr", has_text="shop")).to_contain_text("of 5 MB")
+        self.go(page, "accounts/roles?id=night")
+        press(page, "Remove")
+        answer(page, "Remove")
+        expect(page.locator(".card tr")).to_have_count(0)
+        press(page, "Close")
+        self.go(page, "accounts/mapping-rules")
+        press(page, "Delete on-call")
+        answer(page, "Delete", Type="on-call")
+        expect(page.locator("tbody tr")).to_have_count(0)
+
     def test_an_administrator_makes_a_user_with_rights_and_takes_them_away(self):
         page = self.open(self.node, "accounts", user="ada")
         self.api.start("one-task")
@@ -98,7 +138,7 @@ class LoginTests(BrowserTest):
         expect(page.locator("tr", has_text="Bob")).to_contain_text("bob@example.com")
         self.go(page, "accounts/groups")
         press(page, "Add a group")
-        answer(page, "Save", Id="sales", Full="Sales")
+        answer(page, "Save", Id="sales", Name="Sales")
         page.get_by_role("link", name="sales").click()
         press(page, "Add a member")
         answer(page, "Save", User="bob")
@@ -111,7 +151,10 @@ class LoginTests(BrowserTest):
         self.go(page, "accounts/tokens")
         press(page, "Create a token")
         answer(page, "Create a token", What="reports", User="bob")
-        bob = Client(self.node.address, page.locator("dialog input[readonly]").input_value())
+        page.context.grant_permissions(["clipboard-read", "clipboard-write"])
+        press(page, "Copy")
+        bob = Client(self.node.address, eventually(lambda: page.evaluate("navigator.clipboard.readText()")))
+        self.api.ask("PUT", f"/v2/{DEFAULT}/users/bob")
         self.assertTrue(bob.search("process-instances"))
 
         self.go(page, "accounts/permissions")
@@ -128,7 +171,11 @@ class LoginTests(BrowserTest):
         press(page, "Delete bob")
         answer(page, "Delete", Type="bob")
         self.expect_told(page, "is deleted")
-        self.go(page, "audit?entity=bob")
+        self.go(page, "audit")
+        page.get_by_label("Concerns").fill("bob")
+        page.get_by_label("Result").focus()
+        page.get_by_label("Result").select_option(label="Succeeded")
+        expect(page.locator("tbody tr:not(:has-text('bob'))")).to_have_count(0)
         expect(page.locator("tbody tr").first).to_contain_text("DELETE /v2/users")
         press(page, "Check the chain")
         expect(page.get_by_text("The chain is whole")).to_be_visible()

@@ -7,7 +7,7 @@ import xml.sax.saxutils
 
 from playwright.sync_api import expect
 
-from browser import IS_THOROUGH, MARKUP, BrowserTest
+from browser import IS_THOROUGH, MARKUP, BrowserTest, choose_file
 from servers import Cluster, Node, eventually, example
 
 REPORT = {
@@ -46,6 +46,10 @@ def fill(api, far):
     api.ask("POST", "/v2/process-instances/suspension", {"filter": {"processInstanceKey": orders[5]}})
     api.ask("POST", "/v2/groups", {"groupId": "sales", "name": MARKUP, "description": MARKUP})
     api.ask("POST", "/v2/users", {"username": "bob", "name": MARKUP})
+    rule = {"mappingRuleId": "on-call", "name": MARKUP, "claimName": "groups", "claimValue": MARKUP}
+    api.ask("POST", "/v2/mapping-rules", rule)
+    api.ask("POST", "/v2/tenants", {"tenantId": "shop", "name": MARKUP})
+    api.ask("PUT", "/thalweg/v1/tenants/shop/quota", {"requestsPerSecond": 500, "storedBytes": 10**9})
     api.ask("POST", "/thalweg/v1/alarms/silence", {"match": "node-3", "seconds": 3600, "comment": MARKUP})
     api.ask("PUT", "/thalweg/v1/fleet/plant", {"addresses": [far.address]})
     api.ask("POST", "/thalweg/v1/backups", {})
@@ -56,6 +60,7 @@ def fill(api, far):
     task = eventually(lambda: api.search("user-tasks"))[0]["userTaskKey"]
     plain = ["processes", "instances", "incidents", "jobs", "messages", "operations", "cluster", "alarms", "fleet"]
     plain += ["cluster/placement", "cluster/backups", "cluster/log", "accounts", "accounts/tokens", "audit", "about"]
+    plain += ["accounts/mapping-rules", "accounts/quotas"]
     return {path.replace("/", "-"): path for path in plain} | {
         "overview": "",
         "instance": f"instance/{orders[0]}",
@@ -76,7 +81,7 @@ class PageTests(BrowserTest):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         far = cls.enterClassContext(Node("--console-name", MARKUP, "--console-colour", "amber"))
         first = ["--backup-dir", folder, "--backup-every", "never", "--fleet-allow", far.address]
-        cluster = cls.enterClassContext(Cluster("--auth", "--console-name", "Production", first=first))
+        cluster = cls.enterClassContext(Cluster("--auth", "--multi-tenancy", "--console-name", "Production", first=first))
         cls.node = cluster.nodes[0]
         cls.pages = fill(cls.node.client, far)
 
@@ -87,12 +92,7 @@ class PageTests(BrowserTest):
             with self.subTest(page=name):
                 self.go(page, path)
                 if name == "drills":
-                    file = {
-                        "name": "report.json",
-                        "mimeType": "application/json",
-                        "buffer": json.dumps(REPORT).encode(),
-                    }
-                    page.locator("input[type=file]").set_input_files(file)
+                    choose_file(page, "report.json", json.dumps(REPORT))
                     expect(page.locator(".chart")).to_be_visible()
                 if name == "fleet":
                     expect(page.locator(".nodes li")).to_have_count(4)

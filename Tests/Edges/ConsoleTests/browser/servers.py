@@ -16,6 +16,8 @@ import uuid
 
 PROJECT = pathlib.Path(__file__).resolve().parents[4]
 BINARY = os.environ.get("THALWEG_BINARY", str(PROJECT / ".build" / "debug" / "thalweg"))
+# Whether pages come from the folder of their sources, and not out of the binary.
+HAS_FRONT = os.environ.get("THALWEG_CONSOLE_SOURCES") == "1"
 PASSWORD = "correct horse battery"
 PATIENCE = 60
 
@@ -190,10 +192,11 @@ class Node(contextlib.AbstractContextManager):
     def __init__(self, *options, data=None, port=None):
         self.folder = tempfile.TemporaryDirectory(prefix="thalweg-console-")
         self.data = data or f"{self.folder.name}/data"
-        self.port = port or free_ports(1)[0]
-        self.options, self.process = options, None
-        self.address = f"http://127.0.0.1:{self.port}"
-        self.client = Client(self.address)
+        self.front_port = port or free_ports(1)[0]
+        self.port = free_ports(1)[0] if HAS_FRONT else self.front_port
+        self.options, self.process, self.front = options, None, None
+        self.address = f"http://127.0.0.1:{self.front_port}"
+        self.client = Client(f"http://127.0.0.1:{self.port}")
 
     def __enter__(self):
         self.launch()
@@ -208,19 +211,27 @@ class Node(contextlib.AbstractContextManager):
         command = [BINARY, "serve", "--data", self.data, "--port", str(self.port), "--stop-at-end-of-input"]
         with open(f"{self.folder.name}/log", "a") as log:
             self.process = subprocess.Popen([*command, *self.options], stdin=subprocess.PIPE, stdout=log, stderr=log)
+        if HAS_FRONT:
+            front = ["node", pathlib.Path(__file__).with_name("front.mjs"), str(self.front_port), str(self.port)]
+            self.front = subprocess.Popen(front, stdin=subprocess.PIPE)
 
     def wait_until_ready(self, sets_up=True):
-        eventually(lambda: self.client.status("GET", "/v2/status") == 204, f"{self.address} to be ready")
+        eventually(lambda: Client(self.address).status("GET", "/v2/status") == 204, f"{self.address} to be ready")
         if sets_up and "--auth" in self.options and not self.client.token:
             self.client.ask("POST", "/v2/setup/user", {"username": "ada", "password": PASSWORD})
             basic = {"Authorization": "Basic " + base64.b64encode(f"ada:{PASSWORD}".encode()).decode()}
             self.client.token = self.client.ask("POST", "/thalweg/v1/tokens", {"name": "tests"}, basic)["token"]
 
+    def restart(self):
+        self.kill()
+        self.launch()
+        self.wait_until_ready()
+
     def kill(self):
-        if self.process:
-            self.process.kill()
-            self.process.stdin.close()
-            self.process.wait()
+        for process in filter(None, [self.front, self.process]):
+            process.kill()
+            process.stdin.close()
+            process.wait()
 
 
 class Cluster(contextlib.ExitStack):
@@ -228,17 +239,14 @@ class Cluster(contextlib.ExitStack):
 
     def __init__(self, *options, count=3, groups=1, first=()):
         super().__init__()
-        folder = self.enter_context(tempfile.TemporaryDirectory(prefix="thalweg-console-"))
+        self.folder = folder = self.enter_context(tempfile.TemporaryDirectory(prefix="thalweg-console-"))
         ports = free_ports(2 * count)
         members = ",".join(f"{n + 1}=127.0.0.1:{port}" for n, port in enumerate(ports[count:]))
         consoles = [word for port in ports[:count] for word in ["--console-url", f"http://127.0.0.1:{port}"]]
         thalweg("certs", "create-ca", "--out", f"{folder}/ca")
         self.nodes = []
         for number, port in enumerate(ports[:count], 1):
-            certs, data = f"{folder}/certs{number}", f"{folder}/data{number}"
-            thalweg(
-                "certs", "create-node", "--ca", f"{folder}/ca", "--node", number, "--host", "127.0.0.1", "--out", certs
-            )
+            certs, data = self.folders(number)
             thalweg("cluster", "init", "--data", data, "--certs", certs, "--members", members, "--groups", groups)
             self.nodes.append(
                 self.push(Node(*options, *consoles, *(first if number == 1 else ()), data=data, port=port))
@@ -248,6 +256,19 @@ class Cluster(contextlib.ExitStack):
         for node in self.nodes:
             node.wait_until_ready(sets_up=node is self.nodes[0])
             node.client.token = self.nodes[0].client.token
+
+    def folders(self, number):
+        """The certificates of a node, which are made here, and where its data will be."""
+        certs, authority = f"{self.folder}/certs{number}", f"{self.folder}/ca"
+        thalweg("certs", "create-node", "--ca", authority, "--node", number, "--host", "127.0.0.1", "--out", certs)
+        return certs, f"{self.folder}/data{number}"
+
+    def joined(self, number):
+        """A learner, not started yet."""
+        (certs, data), address = self.folders(number), f"127.0.0.1:{free_ports(1)[0]}"
+        known = self.nodes[0].client.address
+        thalweg("cluster", "join", "--data", data, "--certs", certs, "--address", address, "--url", known)
+        return Node(data=data)
 
     def leader(self, group=1):
         def ask():

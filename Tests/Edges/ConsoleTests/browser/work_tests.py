@@ -3,6 +3,7 @@
 from playwright.sync_api import expect
 
 from browser import MARKUP, BrowserTest, answer, press, thorough
+from endurance import SLACK, growth
 from servers import Node, eventually, example, model
 
 LOOP = model(
@@ -87,6 +88,8 @@ class WorkTests(BrowserTest):
         answer(page, "Cancel 25 for good", Type="25")
 
         expect(page.get_by_text("No instances match.")).to_be_visible()
+        press(page, "Forget the view Too many")
+        expect(page.locator(".saved")).to_have_count(0)
 
     def test_an_instance_is_started_by_a_form_and_its_numbers_keep_all_digits(self):
         key = self.api.deploy(example("one-task", "form"))["form"]
@@ -130,14 +133,14 @@ class WorkTests(BrowserTest):
         self.api.deploy(first)
         page = self.open(self.node, "processes")
 
-        def choose(text):
-            file = {"name": "v.bpmn", "mimeType": "text/xml", "buffer": text.encode()}
-            page.locator("input[type=file]").set_input_files(file)
+        def drop(text):
+            carry = "text => { const all = new DataTransfer(); all.items.add(new File([text], 'v.bpmn')); return all }"
+            page.locator(".drop").dispatch_event("drop", {"dataTransfer": page.evaluate_handle(carry, text)})
 
-        choose(first.replace('type="work"', "").replace('targetRef="EndEvent_1"', 'targetRef="gone"'))
+        drop(first.replace('type="work"', "").replace('targetRef="EndEvent_1"', 'targetRef="gone"'))
         expect(page.get_by_role("alert")).to_contain_text("Task_Work")
         expect(page.get_by_role("alert")).to_contain_text("gone")
-        choose(first.replace('type="work"', 'type="other"').replace("EndEvent_1", "End_2").replace('x="152"', 'x="90"'))
+        drop(first.replace('type="work"', 'type="other"').replace("EndEvent_1", "End_2").replace('x="152"', 'x="90"'))
         row = page.locator("tr", has_text="versions")
         expect(row.locator("td").nth(2)).to_have_text("2")
         row.locator(".row-link").click()
@@ -145,6 +148,10 @@ class WorkTests(BrowserTest):
 
         expect(page.get_by_text("1 new, 2 changed, 1 gone")).to_be_visible()
         expect(page.locator("[data-element=Task_Work][data-tone=changed]")).to_have_count(2)
+        page.get_by_label("Version").first.select_option(label="v1")
+        expect(page.locator("[data-element=EndEvent_1][data-tone='']")).to_be_visible()
+        page.get_by_label("Version").first.select_option(label="v2")
+        expect(page.locator("[data-element=End_2]")).to_be_visible()
         press(page, "Delete version")
         answer(page, "Delete version", Type="versions")
         expect(row.locator("td").nth(2)).to_have_text("1")
@@ -182,31 +189,7 @@ class WorkTests(BrowserTest):
 
         expect(page.locator(".cause")).to_have_count(1)
 
-    def test_the_keyboard_leads_to_pages_and_through_a_diagram(self):
-        page = self.open(self.node, f"process/{self.keys['order-process']}")
-        page.locator("[data-element=StartEvent_OrderReceived]").focus()
-
-        page.keyboard.press("ArrowRight")
-        page.keyboard.press("Enter")
-        expect(page.locator("[data-element=Task_CheckStock]")).to_have_attribute("aria-pressed", "true")
-        page.keyboard.type("ga")
-
-        expect(page.locator("h1")).to_have_text("Alarms")
-
-    def test_an_enlarged_diagram_is_moved_by_its_small_picture_and_chosen_in_by_its_outline(self):
-        page = self.open(self.node, f"process/{self.keys['order-process']}")
-        for _ in range(4):
-            press(page, "Enlarge")
-        start = page.locator("[data-element=StartEvent_OrderReceived]")
-        before = start.bounding_box()["x"]
-
-        page.locator(".small-picture .spot").first.click(force=True)
-        page.locator(".outline-item", has_text="Order received").click()
-
-        expect(start).to_have_attribute("aria-pressed", "true")
-        self.assertGreater(start.bounding_box()["x"], before)
-
-    def test_a_task_is_claimed_and_completed(self):
+    def test_a_task_is_claimed_found_in_the_inbox_given_back_and_completed(self):
         instance = self.api.start("award-ceremony")
         self.api.complete(instance, "collect-information", date="2027-03-01", city="Wien", guests=80)
         self.api.complete(instance, "reserve-restaurant", restaurant="Anker", pricePerGuest=45)
@@ -218,6 +201,19 @@ class WorkTests(BrowserTest):
         press(page, "Claim")
         answer(page, "Save", Name="ada")
         expect(page.locator(".facts")).to_contain_text("ada")
+        listed = page.locator(".task-list li")
+        for whose, count in [("Unassigned", 0), ("Mine", 1), ("Overdue", 0), ("All", 1)]:
+            page.get_by_label("Whose").select_option(label=whose)
+            expect(listed).to_have_count(count)
+        self.api.ask("PATCH", f"/v2/user-tasks/{task}", {"changeset": {"dueDate": "2020-01-01T00:00:00Z"}})
+        page.get_by_label("Group").select_option("office")
+        expect(listed.locator(".late")).to_be_visible()
+        press(page, "Give back")
+        expect(page.locator(".facts")).to_contain_text("Unassigned")
+        press(page, "You are ada")
+        answer(page, "Save", Name="bob")
+        press(page, "Claim")
+        expect(page.locator(".facts")).to_contain_text("bob")
         press(page, "Complete")
         answer(page, "Complete", Variables='{"registeredGuests": 70}')
 
@@ -236,6 +232,12 @@ class WorkTests(BrowserTest):
         press(page, "Broadcast a signal")
         answer(page, "Broadcast a signal", Name="go")
         self.expect_told(page, "on its way")
+        page.get_by_label("Name").fill("go")
+        page.keyboard.press("Enter")
+        expect(page.locator(".card", has_text="have arrived")).not_to_contain_text("k-1")
+        press(page, "Send it")
+        answer(page, "Broadcast a signal")
+        eventually(lambda: len(self.api.search("process-instances", processDefinitionId="signalled")) == 2)
         self.go(page, "jobs?type=work")
         expect(page.locator(".bars .name", has_text="work")).to_be_visible()
         press(page.locator("tr", has_text=working), "Set retries")
@@ -243,7 +245,6 @@ class WorkTests(BrowserTest):
         self.expect_told(page, "are set")
 
         self.assertEqual(self.state(waiting), "COMPLETED")
-        self.assertTrue(self.api.search("process-instances", processDefinitionId="signalled"))
         self.assertEqual(self.api.search("jobs", processInstanceKey=working)[0]["retries"], 9)
 
     def test_a_model_with_broken_coordinates_is_laid_out(self):
@@ -269,6 +270,16 @@ class WorkTests(BrowserTest):
         press(page, "Edit a")
         expect(page.locator("dialog .problem")).to_be_visible()
         expect(page.get_by_role("button", name="Save")).to_be_disabled()
+
+    def test_a_page_whose_module_could_not_be_fetched_is_loaded_anew(self):
+        def lose_it_once(page):
+            page.route("**/pages/tasks.mjs", lambda route: route.abort(), times=1)
+
+        page = self.open(self.node, "about", before=lose_it_once)
+
+        page.get_by_role("link", name="Tasks").click()
+
+        expect(page.locator("h1")).to_have_text("Tasks")
 
     def test_a_hidden_tab_asks_nothing_and_catches_up_after_an_hour(self):
         instance = self.api.start("one-task")
@@ -302,21 +313,6 @@ class WorkTests(BrowserTest):
     @thorough
     def test_a_tab_that_is_open_for_eight_hours_does_not_grow(self):
         page = self.open(self.node, "about")
-        page.clock.install()
-        tools = page.context.new_cdp_session(page)
 
-        def size_after(hours):
-            for _ in range(hours * 4):
-                instance = self.api.start("one-task")
-                for path in ["", "instances", f"instance/{instance}", "cluster/log"]:
-                    self.go(page, path)
-                    page.clock.fast_forward("03:45")
-                self.api.complete(instance)
-            self.go(page, "about")
-            tools.send("HeapProfiler.collectGarbage")
-            return tools.send("Memory.getDOMCounters") | tools.send("Runtime.getHeapUsage")
-
-        early, late = size_after(2), size_after(6)
-
-        for name, slack in [("nodes", 200), ("jsEventListeners", 20), ("usedSize", 1_500_000)]:
-            self.assertLess(late[name], early[name] + slack, name)
+        for name, grown in growth(page, self.api, hours=8).items():
+            self.assertLessEqual(grown, SLACK[name], name)

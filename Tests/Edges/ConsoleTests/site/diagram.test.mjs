@@ -66,6 +66,44 @@ test('every element and marker of the notation is drawn as something of its own'
     }
 });
 
+/** The pictures of elements by id, what lies below first. Each has a shape of 100 by 80, or is a line. */
+function picturesOf(content, shapes, edges = []) {
+    const bounds = '<Bounds x="0" y="0" width="100" height="80"/>';
+    const points = '<waypoint x="0" y="0"/><waypoint x="200" y="0"/>';
+    const plane = [
+        ...shapes.map(([id, more = '']) => `<BPMNShape bpmnElement="${id}" ${more}>${bounds}</BPMNShape>`),
+        ...edges.map(id => `<BPMNEdge bpmnElement="${id}">${points}</BPMNEdge>`),
+    ];
+    const diagram = `<BPMNDiagram><BPMNPlane>${plane.join('')}</BPMNPlane></BPMNDiagram>`;
+    const model = parseModel(small(content).replace('</definitions>', `${diagram}</definitions>`));
+    return new Map(drawn(model).map(node => [node.key, markup(node)]));
+}
+
+test('what is closed has a plus, and what is open lies below what is in it', () => {
+    const pictures = picturesOf(
+        '<task id="t"/><callActivity id="shut"/><callActivity id="open"/><subProcess id="empty"/>' +
+            '<subProcess id="full"><task id="inner"/></subProcess>',
+        [['t'], ['shut'], ['open', 'isExpanded="true"'], ['empty'], ['inner'], ['full']],
+    );
+
+    const withPlus = [...pictures].filter(([, picture]) => picture.includes('M0-4V4M-4 0H4'));
+    assert.deepEqual(Object.keys(Object.fromEntries(withPlus)), ['shut', 'empty']);
+    assert.deepEqual([...pictures.keys()].slice(0, 2), ['open', 'full']);
+});
+
+test('a flow with a message has an envelope, its ends are not covered, and names keep their line breaks', () => {
+    const pictures = picturesOf(
+        '<task id="t" name="a&#10;b"/><messageFlow id="bare"/><messageFlow id="letter" messageRef="m"/>',
+        [['t']],
+        ['bare', 'letter'],
+    );
+
+    assert.deepEqual([...pictures.keys()], ['t', 'bare', 'letter']);
+    assert.doesNotMatch(pictures.get('bare'), /translate\(100 0\)/);
+    assert.match(pictures.get('letter'), /translate\(100 0\)"><path class="hollow"/);
+    assert.match(pictures.get('t'), />a<\/tspan><tspan[^>]*>b</);
+});
+
 test('names are text, whatever is in them', () => {
     const model = parseModel(small('<task id="t" name="&lt;script&gt;alert(1)&lt;/script&gt;" />'));
 

@@ -27,7 +27,7 @@ test('any number of news during a load have the page load once more', async () =
         watching = watch(
             async () => (loads += 1),
             ({ data }) => data === 2 && resolve(),
-            { every: 1e8, pace: 0 },
+            { every: 1e8, pace: () => 0 },
         );
         for (let news = 0; news < 100; news += 1) watching.hurry();
         assert.equal(loads, 1);

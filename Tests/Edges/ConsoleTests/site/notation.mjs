@@ -101,7 +101,7 @@ export function notation({ isDrawn = true } = {}) {
             const bounds = `x="${column * 130 + 65 - item.width / 2}" y="${y}"`;
             const expanded = item.isExpanded === undefined ? '' : `isExpanded="${item.isExpanded}"`;
             shapes.push(
-                `<di:BPMNShape bpmnElement="${id}" isMarkerVisible="true" ${expanded}>` +
+                `<di:BPMNShape bpmnElement="${id}" ${expanded}>` +
                     `<dc:Bounds ${bounds} width="${item.width}" height="${item.height}" /></di:BPMNShape>`,
             );
         }

@@ -9,7 +9,6 @@ import { frame } from '../../../../Sources/Edges/Console/Site/assets/frame.mjs';
 import { markup } from '../../../../Sources/Edges/Console/Site/assets/element.mjs';
 import { serialized, spread, typedJSON } from '../../../../Sources/Edges/Console/Site/assets/json.mjs';
 import { watch } from '../../../../Sources/Edges/Console/Site/assets/live.mjs';
-import { unknownPage } from '../../../../Sources/Edges/Console/Site/assets/pages.mjs';
 import { askToMigrate } from '../../../../Sources/Edges/Console/Site/assets/pages/changes.mjs';
 import { variables } from '../../../../Sources/Edges/Console/Site/assets/pages/variables.mjs';
 
@@ -149,7 +148,8 @@ test('a failure is told in the dialog that it belongs to, or else as a notice', 
 test('a page that cannot be drawn says so, and the frame stays', () => {
     globalThis.localStorage ??= { getItem: () => null };
     const console = silentConsole({ page: 'constructor', query: {} });
-    assert.equal(console.page, unknownPage);
+    assert.equal(console.page.title(), 'There is no such page');
+    console.state = { data: {} };
     Object.defineProperty(console, 'page', {
         value: {
             view() {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
+import { fetchPage, pageNamed, pageNames } from '../../../../Sources/Edges/Console/Site/assets/pages.mjs';
 import { languages, texts } from '../../../../Sources/Edges/Console/Site/assets/text.mjs';
 
 const site = new URL('../../../../Sources/Edges/Console/Site/', import.meta.url);
@@ -46,6 +47,23 @@ test('every file that is named is there', () => {
     }
     for (const [, name] of read(new URL('index.html', site)).matchAll(/(?:href|src)="([^"]+)"/g)) {
         assert.ok(existsSync(new URL(name, site)), name);
+    }
+});
+
+test('the page asks at once for the modules that every page needs, and for no others', () => {
+    const needed = new Set([new URL('assets/main.mjs', site).href]);
+    for (const file of needed) {
+        for (const [, name] of read(new URL(file)).matchAll(/from '(\.[^']+)'/g)) needed.add(new URL(name, file).href);
+    }
+    const named = [...read(new URL('index.html', site)).matchAll(/"(assets\/[^"]+\.mjs)"/g)];
+    assert.deepEqual(named.map(([, name]) => new URL(name, site).href).sort(), [...needed].sort());
+    assert.ok(![...needed].some(file => /\/(pages|diagram)\//.test(file)));
+});
+
+test('every page has its module', async () => {
+    for (const name of pageNames) {
+        await fetchPage(name);
+        for (const part of ['title', 'load', 'view']) assert.equal(typeof pageNamed(name)[part], 'function', name);
     }
 });
 

@@ -134,6 +134,12 @@ export async function openStream(path, lastID, signal) {
 /** What a batch operation would do, without doing it. */
 export const rehearsal = (path, body) => request('POST', `${path}?dryRun=true`, { body, time: commandTime });
 
+/** `Promise.all` by names: what is asked together takes one round. */
+export async function allOf(asked) {
+    const answers = await Promise.all(Object.values(asked));
+    return Object.fromEntries(Object.keys(asked).map((name, index) => [name, answers[index]]));
+}
+
 /**
  * Queries of one cycle: they end together when the page is left.
  */
@@ -185,12 +191,12 @@ export class Reader {
      * @param {string} path of a search
      * @param {object} filter
      * @param {string} field whose values are the kinds
-     * @param {string[]} values kinds that are asked for if there are many
+     * @param {string[] | Promise<string[]>} values kinds that are asked for if there are many
      * @returns {Promise<Map<string, {totalItems: number, hasMoreTotalItems: boolean}>>}
      */
     async tally(path, filter, field, values) {
         const limit = 300;
-        const { items, page } = await this.search(path, filter, { limit });
+        const [{ items, page }, kinds] = await Promise.all([this.search(path, filter, { limit }), values]);
         const counts = new Map();
         if (page.totalItems <= limit && !page.hasMoreTotalItems) {
             for (const { [field]: value } of items) {
@@ -199,7 +205,7 @@ export class Reader {
             }
             return counts;
         }
-        const open = [...values];
+        const open = [...kinds];
         const next = async () => {
             for (let value = open.pop(); value !== undefined; value = open.pop()) {
                 const { totalItems, hasMoreTotalItems } = await this.count(path, { ...filter, [field]: value });

@@ -8,7 +8,7 @@ import { keyPressed } from './keys.mjs';
 import { watch } from './live.mjs';
 import { loginDialog, loginPage } from './login.mjs';
 import { problemText } from './notices.mjs';
-import { pages, unknownPage } from './pages.mjs';
+import { fetchAllPages, fetchPage, isFor, pageNamed } from './pages.mjs';
 import { render } from './render.mjs';
 import { seesCluster } from './rights.mjs';
 import { linkWith, parseRoute } from './route.mjs';
@@ -17,6 +17,8 @@ import { chooseLanguage, languageTag, t } from './text.mjs';
 /** Between two loads of a page that is told of changes: for what events do not say. */
 const quietTime = 15_000;
 const noticeTime = 6_000;
+/** The first page has the browser to itself for so long. */
+const firstPageTime = 2_000;
 
 /**
  * What a page is given as its only value.
@@ -40,6 +42,7 @@ export class Console {
         addEventListener('hashchange', () => this.isLocked || this.open());
         addEventListener('keydown', event => this.isLocked || keyPressed(this, event));
         this.begin();
+        setTimeout(fetchAllPages, firstPageTime);
         if (new URLSearchParams(location.search).has('moved')) {
             history.replaceState(null, '', `/${location.hash}`);
             this.tell(t('stale.moved'));
@@ -106,7 +109,7 @@ export class Console {
     }
 
     get page() {
-        return Object.hasOwn(pages, this.route.page) ? pages[this.route.page] : unknownPage;
+        return pageNamed(this.route.page) ?? {};
     }
     get data() {
         return this.state.data;
@@ -132,8 +135,6 @@ export class Console {
             this.notices = this.notices.filter(notice => !notice.isProblem);
             scrollTo(0, 0);
         }
-        const { every = 1_000, quiet = quietTime, pace } = this.page;
-        const usual = data => (typeof every === 'function' ? every(data) : every);
         this.loading = watch(
             reader => this.load(reader),
             state => {
@@ -141,21 +142,45 @@ export class Console {
                 this.follow();
                 this.show(state);
             },
-            { every: data => (this.isLive ? Math.max(quiet, usual(data)) : usual(data)), pace, state: this.state },
+            { every: data => this.timeBetweenLoads(data), pace: () => this.page.pace, state: this.state },
         );
         this.draw();
         if (before && !isSame) document.getElementById('content').focus({ preventScroll: true });
     }
 
+    timeBetweenLoads(data) {
+        const { every = 1_000, quiet = quietTime } = this.page;
+        const usual = typeof every === 'function' ? every(data) : every;
+        return this.isLive ? Math.max(quiet, usual) : usual;
+    }
+
     /** Whether the page is for this reader. */
     get isAllowed() {
-        return this.page.isFor?.(this) ?? true;
+        return isFor(this.route.page, this);
     }
 
     /** Nothing is asked for that would be refused: every refusal is an entry in the audit log. */
     async load(reader) {
-        this.about ??= await reader.get('/thalweg/v1/about');
+        const [about] = await Promise.all([this.about ?? reader.get('/thalweg/v1/about'), this.fetchModule(reader)]);
+        reader.signal.throwIfAborted();
+        this.about ??= about;
         return this.isAllowed ? (this.page.load?.(reader, this) ?? {}) : undefined;
+    }
+
+    /** Browsers do not ask again for a module that has failed, and an upgraded node has others: all is loaded anew. */
+    async fetchModule(reader) {
+        const mark = `reloaded for ${this.route.page}`;
+        try {
+            await fetchPage(this.route.page);
+            sessionStorage.removeItem(mark);
+        } catch (error) {
+            // While the node is away, that is the news.
+            await reader.get('/thalweg/v1/about');
+            if (sessionStorage.getItem(mark) || this.question) throw error;
+            sessionStorage.setItem(mark, 'once');
+            location.reload();
+            throw error;
+        }
     }
 
     /** Listens to the events that concern what is shown. */
@@ -200,7 +225,7 @@ export class Console {
             render(this.container, kept ?? loginPage(this));
             return;
         }
-        document.title = `${this.page.title?.(this) ?? t('page.unknown')} – ${shownName(this) ?? 'Thalweg'}`;
+        document.title = `${this.page.title?.(this) ?? t('loading')} – ${shownName(this) ?? 'Thalweg'}`;
         render(this.container, frame(this));
     }
 

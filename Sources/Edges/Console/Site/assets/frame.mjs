@@ -6,7 +6,7 @@ import { h } from './element.mjs';
 import { shortTime } from './figures.mjs';
 import { account } from './login.mjs';
 import { loadingProblemText, problemText } from './notices.mjs';
-import { entryOf, navigation, pages } from './pages.mjs';
+import { entryOf, isFor, navigation } from './pages.mjs';
 import { heading, nothing } from './parts.mjs';
 import { linkTo } from './route.mjs';
 import { languages, languageTag, t } from './text.mjs';
@@ -70,7 +70,7 @@ function showCurrent(node) {
 function menu(console) {
     const raised = console.status.data?.alarms.items.filter(alarm => alarm.state === 'raised').length;
     const entry = page =>
-        (pages[page].isFor?.(console) ?? true) &&
+        isFor(page, console) &&
         h(
             'a',
             { key: page, href: `#/${page}`, 'aria-current': entryOf(console.route.page) === page && 'page' },
@@ -159,7 +159,7 @@ const refusal = () => [heading({ title: t('page.refused') }), nothing(t('problem
 export function frame(console) {
     const { page, state } = console;
     const isRefused = console.about && !console.isAllowed;
-    const isReady = isRefused || (!page.load && !page.title) || state.data !== undefined;
+    const isReady = isRefused || state.data !== undefined;
     const colour = colourOf(console.colour, console.about);
     return [
         h(

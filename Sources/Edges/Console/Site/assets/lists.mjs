@@ -47,25 +47,38 @@ export const textFilter = (console, name, label, type = 'text') =>
 export const filterOf = (query, names) =>
     Object.fromEntries(Object.entries(names).flatMap(([own, name]) => (query[own] ? [[name, query[own]]] : [])));
 
+/** The condition for texts that have this one in them. */
+export const containing = text => ({ $like: `*${text.replace(/[\\*?]/g, '\\$&')}*` });
+
 export const filterBar = (...filters) =>
     h('div', { class: 'filters', key: 'filters', role: 'search', 'aria-label': t('filters') }, filters);
 
 /**
- * The parts of a page, each with an address of its own.
- * @param {[string, string][]} list key and name; the first is shown without a key
+ * A page of several parts, each with an address of its own.
+ * @param {Record<string, {load: Function, view: Function, isFor?: Function}>} parts by key; the first that is for the
+ *     reader is shown without one
+ * @param {(console: object) => *} head what stands above the tabs
  */
-export const tabs = (route, list) =>
-    h(
-        'nav',
-        { class: 'tabs', key: 'tabs', 'aria-label': t('tabs') },
-        list.map(([key, name]) =>
+export function pageOfParts(parts, head) {
+    const keysFor = console => Object.keys(parts).filter(key => parts[key].isFor?.(console) ?? true);
+    const keyOf = console => keysFor(console).find(key => key === console.route.key) ?? keysFor(console)[0];
+    const tab = (console, key) => {
+        const href = linkTo(console.route.page, key);
+        return h('a', { href, 'aria-current': key === keyOf(console) && 'page' }, t(`tab.${key}`));
+    };
+    return {
+        load: (reader, console) => parts[keyOf(console)].load(reader, console),
+        view: console => [
+            head(console),
             h(
-                'a',
-                { href: linkTo(route.page, key), 'aria-current': key === (route.key ?? list[0][0]) && 'page' },
-                name,
+                'nav',
+                { class: 'tabs', key: 'tabs', 'aria-label': t('tabs') },
+                keysFor(console).map(key => tab(console, key)),
             ),
-        ),
-    );
+            parts[keyOf(console)].view(console),
+        ],
+    };
+}
 
 export const actionsColumn = cell => ({
     title: t('column.actions'),

@@ -15,11 +15,11 @@ const restBeforeNews = 1;
  * @param {(state: {data?: *, at?: number, error?: Error, isStale: boolean}) => void} changed
  * @param {object} [options]
  * @param {number | ((data: *) => number)} [options.every] milliseconds between two loads without news
- * @param {number} [options.pace] the least milliseconds between two loads, however many news there are
+ * @param {() => number | undefined} [options.pace] the least milliseconds between two loads, whatever the news
  * @param {object} [options.state] what is known already
  * @returns {{refresh: () => void, hurry: () => void, stop: () => void}} `refresh` loads at once, `hurry` tells of news
  */
-export function watch(load, changed, { every = pause, pace = pause, state = { isStale: false } } = {}) {
+export function watch(load, changed, { every = pause, pace, state = { isStale: false } } = {}) {
     let failures = 0;
     let timer;
     let controller;
@@ -68,7 +68,7 @@ export function watch(load, changed, { every = pause, pace = pause, state = { is
         // Who has waited in vain has not kept the node busy.
         if (failures > 0) wait = Math.min(longestPause, pause * 2 ** (failures - 1));
         else if (state.isStale) wait = pause;
-        if (hasNews) wait = Math.min(wait, Math.max(pace - length, length * restBeforeNews));
+        if (hasNews) wait = Math.min(wait, Math.max((pace?.() ?? pause) - length, length * restBeforeNews));
         timer = setTimeout(cycle, last.end + wait - performance.now());
     }
 

@@ -1,6 +1,7 @@
 // Flows and associations: a line with rounded corners and what stands at its ends.
 
 import { h } from '../element.mjs';
+import { envelope } from './symbols.mjs';
 
 const cornerRadius = 5;
 const round = value => Math.round(value * 100) / 100;
@@ -66,13 +67,15 @@ const arrows = {
     association: (at, from) => placed(at, from, 'line', 'M-9-5L0 0L-9 5'),
 };
 
+const letterAt = ({ x, y }) => h('g', { transform: `translate(${round(x)} ${round(y)})` }, envelope);
+
 function marksOf(element, points, sourceElement) {
     const [first, second] = points;
     const [beforeLast, last] = points.slice(-2);
     switch (element.type) {
         case 'sequenceFlow':
             return [
-                element.isDefault && placed(toward(first, second, 11), first, 'line', 'M-3.5 5L3.5-5'),
+                element.isDefault && placed(toward(first, second, 11), first, 'line', 'M-3-5L3 5'),
                 element.hasCondition &&
                     !element.isDefault &&
                     sourceElement?.family === 'activity' &&
@@ -83,6 +86,7 @@ function marksOf(element, points, sourceElement) {
             return [
                 h('circle', { class: 'hollow', cx: first.x, cy: first.y, r: 3.8 }),
                 arrows.message(last, beforeLast),
+                element.hasMessage && letterAt(middleOf(points)),
             ];
         case 'association':
             return [

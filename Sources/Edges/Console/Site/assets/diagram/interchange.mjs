@@ -17,8 +17,12 @@ function boundsOf(node) {
 }
 
 function colorsOf(node) {
-    const color = (...names) => names.map(name => node.get(name)).find(value => colorPattern.test(value ?? ''));
-    return { fill: color('background-color', 'fill'), stroke: color('border-color', 'stroke') };
+    const color = (of, ...names) => names.map(name => of?.get(name)).find(value => colorPattern.test(value ?? ''));
+    return {
+        fill: color(node, 'background-color', 'fill'),
+        stroke: color(node, 'border-color', 'stroke'),
+        ink: color(node.child('BPMNLabel'), 'color'),
+    };
 }
 
 function labelOf(node) {
@@ -35,7 +39,6 @@ function shapeOf(node, element) {
         label: labelOf(node),
         isExpanded: isExpanded === undefined ? undefined : isExpanded === 'true',
         isHorizontal: node.get('isHorizontal') !== 'false',
-        isMarkerVisible: node.get('isMarkerVisible') === 'true',
         ...colorsOf(node),
     };
 }
@@ -69,6 +72,10 @@ export function readPlanes(root, model) {
                 const edge = edgeOf(child, element);
                 if (edge) plane.edges.set(id, edge);
             }
+        }
+        // Where the model does not say it, a sub-process is open if what is in it is drawn here.
+        for (const shape of plane.shapes.values()) {
+            shape.isExpanded ??= shape.element.children.some(id => plane.shapes.has(id));
         }
         if (plane.shapes.size > 0) planes.push(plane);
     }

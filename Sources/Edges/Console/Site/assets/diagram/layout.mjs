@@ -126,14 +126,7 @@ class ScopeLayout {
     put(node) {
         const { element, draft } = node;
         const [width, height] = draft ? [node.width, node.height] : sizes[element.family];
-        const shape = {
-            element,
-            x: node.x - width / 2,
-            y: node.middle - height / 2,
-            width,
-            height,
-            isMarkerVisible: true,
-        };
+        const shape = { element, x: node.x - width / 2, y: node.middle - height / 2, width, height };
         if (isSubProcess(element)) shape.isExpanded = Boolean(draft);
         node.shape = shape;
         this.plane.shapes.set(element.id, shape);

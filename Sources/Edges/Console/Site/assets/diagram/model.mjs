@@ -40,6 +40,10 @@ const families = new Map([
 export const isFlowNode = element => ['event', 'activity', 'gateway'].includes(element?.family);
 export const isSubProcess = element => subProcesses.includes(element?.type);
 
+/** Whether a shape has others inside. */
+export const isContainer = ({ element, isExpanded }) =>
+    Boolean(isExpanded) && (isSubProcess(element) || element.type === 'callActivity');
+
 const isTrue = value => value === 'true' || value === '1';
 const trimmed = text => text?.replace(/\s+/g, ' ').trim() || undefined;
 
@@ -89,6 +93,7 @@ const facts = {
         source: node.get('sourceRef') ?? node.child('sourceRef')?.text.trim(),
         target: node.get('targetRef') ?? node.child('targetRef')?.text.trim(),
         hasCondition: Boolean(node.child('conditionExpression')),
+        hasMessage: Boolean(node.get('messageRef')),
         direction: node.get('associationDirection'),
     }),
     pool: node => ({
@@ -144,6 +149,8 @@ class Reader {
             type: node.name,
             family,
             name: trimmed(node.get('name')),
+            // As it is drawn: with the line breaks of its author.
+            caption: node.get('name')?.trim() || undefined,
             documentation: trimmed(node.child('documentation')?.text),
             parent: parent?.id,
             children: [],

@@ -3,15 +3,16 @@
 import { h } from '../element.mjs';
 import { t } from '../text.mjs';
 import { drawnEdge, middleOf } from './edges.mjs';
-import { isFlowNode, isSubProcess } from './model.mjs';
+import { isContainer, isFlowNode } from './model.mjs';
 import { drawnShape, outerLabel } from './shapes.mjs';
 
 /** What is drawn first lies below. */
-const layers = ['pool', 'lane', 'container', 'edge', 'node', 'boundary', 'artifact'];
+const layers = ['pool', 'lane', 'container', 'node', 'edge', 'boundary', 'artifact'];
 const hasOuterLabel = element => ['event', 'gateway', 'data'].includes(element.family) || element.type === 'group';
 
-function layerOf({ element, isExpanded }) {
-    if (isSubProcess(element) && isExpanded !== false) return 'container';
+function layerOf(shape) {
+    const { element } = shape;
+    if (isContainer(shape)) return 'container';
     if (element.type === 'boundaryEvent') return 'boundary';
     if (element.family === 'pool' || element.family === 'lane') return element.family;
     return element.family === 'artifact' ? 'artifact' : 'node';
@@ -31,11 +32,10 @@ export function spokenName(element) {
 }
 
 /** What the group of an element has. The style sheet decides what becomes of colours that the model gives. */
-function groupAttributes({ element, fill, stroke }, role) {
-    const style = {};
-    if (fill) style['--given-fill'] = fill;
-    if (stroke) style['--given-stroke'] = stroke;
-    const classes = `${fill ? ' has-fill' : ''}${stroke ? ' has-stroke' : ''}`;
+function groupAttributes({ element, fill, stroke, ink }, role) {
+    const given = Object.entries({ fill, stroke, ink }).filter(([, colour]) => colour);
+    const style = Object.fromEntries(given.map(([name, colour]) => [`--given-${name}`, colour]));
+    const classes = given.map(([name]) => ` has-${name}`).join('');
     return {
         key: element.id,
         class: `element ${element.family} ${element.type}${classes}`,

@@ -1,8 +1,8 @@
 // Shapes of elements, each drawn from the upper left corner of its bounds.
 
 import { h } from '../element.mjs';
-import { isSubProcess } from './model.mjs';
-import { wrapped } from './lettering.mjs';
+import { isContainer, isSubProcess } from './model.mjs';
+import { widthOf, wrapped } from './lettering.mjs';
 import { activityMarkers, eventSymbol, gatewaySymbols, taskSymbol } from './symbols.mjs';
 
 const textSize = 12;
@@ -54,23 +54,23 @@ function drawnEvent(event, shape) {
     ];
 }
 
-function activityText(activity, shape, isOpen) {
+function activityText(activity, shape, isOpen, hasMarks) {
     if (!activity.name) return undefined;
-    const width = shape.width - 14;
+    const width = shape.width - 10;
     if (isOpen) {
-        return text(wrapped(activity.name, { size: textSize, width, lines: 2 }), { x: shape.width / 2, top: 6 });
+        return text(wrapped(activity.caption, { size: textSize, width, lines: 2 }), { x: shape.width / 2, top: 6 });
     }
     const lines = Math.max(1, Math.floor((shape.height - 12) / (textSize * lineHeight)));
-    const broken = wrapped(activity.name, { size: textSize, width, lines });
+    const broken = wrapped(activity.caption, { size: textSize, width, lines });
     const height = broken.length * textSize * lineHeight;
     // Below the symbol in the corner, if there is room.
-    const free = taskSymbol(activity) ? Math.min(24, shape.height - height - 4) : 0;
+    const free = taskSymbol(activity) ? Math.min(24, shape.height - height - (hasMarks ? 18 : 4)) : 0;
     return text(broken, { x: shape.width / 2, top: Math.max(free, (shape.height - height) / 2) });
 }
 
 function drawnActivity(activity, shape) {
-    const isOpen = isSubProcess(activity) && shape.isExpanded !== false;
-    const marks = activityMarkers(activity, isSubProcess(activity) && !isOpen);
+    const isOpen = isContainer(shape);
+    const marks = activityMarkers(activity, !isOpen && (isSubProcess(activity) || activity.type === 'callActivity'));
     const first = shape.width / 2 - ((marks.length - 1) * 18) / 2;
     const border = activity.type === 'callActivity' ? ' call' : activity.isTriggeredByEvent ? ' on-event' : '';
     const symbol = taskSymbol(activity);
@@ -78,17 +78,16 @@ function drawnActivity(activity, shape) {
         box(shape, `outline thin${border}`, 10),
         activity.type === 'transaction' && box(shape, 'line', 7, 3.5),
         symbol && at(15, 15, symbol, 0.86),
-        activityText(activity, shape, isOpen),
+        activityText(activity, shape, isOpen, marks.length > 0),
         marks.map((mark, index) => at(first + index * 18, shape.height - 11, mark, 0.95)),
     ];
 }
 
 function drawnGateway(gateway, shape) {
     const [x, y] = [shape.width / 2, shape.height / 2];
-    const isMarked = gateway.type !== 'exclusiveGateway' || shape.isMarkerVisible;
     return [
         h('path', { class: 'outline thin', d: `M${x} 0L${shape.width} ${y}L${x} ${shape.height}L0 ${y}z` }),
-        isMarked && at(x, y, gatewaySymbols[gateway.type](gateway), Math.min(shape.width, shape.height) / 50),
+        at(x, y, gatewaySymbols[gateway.type](gateway), Math.min(shape.width, shape.height) / 50),
     ];
 }
 
@@ -97,9 +96,9 @@ function drawnGateway(gateway, shape) {
 function drawnBand(element, shape) {
     const isEmpty = element.type === 'participant' && !element.processID;
     const { width, height, isHorizontal } = shape;
+    const name = element.caption ?? element.name;
     const label = (room, place) =>
-        element.name &&
-        text(wrapped(element.name, { size: textSize, width: room - 8, lines: isEmpty ? 4 : 2 }), place);
+        name && text(wrapped(name, { size: textSize, width: room - 8, lines: isEmpty ? 4 : 2 }), place);
     const separator = isHorizontal ? `M${bandWidth} 0V${height}` : `M0 ${bandWidth}H${width}`;
     return [
         box(shape, element.type === 'lane' ? 'outline thin lane' : 'outline thin pool'),
@@ -172,13 +171,21 @@ const drawings = {
 /** The drawing of a shape without the label beside it. */
 export const drawnShape = shape => drawings[shape.element.family]?.(shape.element, shape) ?? [];
 
+/** Broken as by the tool that has given it its room, if it fits there; otherwise at the usual width. */
+function labelLines(name, label) {
+    const within = width => wrapped(name, { size: labelSize, width: width + 2, lines: 8 });
+    const usual = within(Math.max(label?.width ?? 0, 90));
+    if (!label || name.split(/\s/).some(word => widthOf(word, labelSize) > label.width + 2)) return usual;
+    const own = within(label.width);
+    return own.length * labelSize * lineHeight <= label.height + 4 ? own : usual;
+}
+
 /** The text that stands beside a shape or a line, in the coordinates of the plane. */
 export function outerLabel(element, label, middle) {
     const state = element.state ? `[${element.state}]` : undefined;
-    const name = [element.name, state].filter(Boolean).join('\n');
+    const name = [element.caption ?? element.name, state].filter(Boolean).join('\n');
     if (!name) return undefined;
-    const width = Math.max(label?.width ?? 0, 90) + 4;
-    const lines = wrapped(name, { size: labelSize, width, lines: 8 });
+    const lines = labelLines(name, label);
     const place = label ? { x: label.x + label.width / 2, top: label.y } : { x: middle.x, top: middle.y };
     return text(lines, { ...place, size: labelSize });
 }

@@ -59,7 +59,7 @@ function gear(x, y, radius) {
     return [hollow(`M${points.join('L')}z`), h('circle', { class: 'hollow', cx: x, cy: y, r: radius * 0.32 })];
 }
 
-const envelope = [hollow('M-9-6H9V6H-9z'), line('M-9-6L0 1.5L9-6')];
+export const envelope = [hollow('M-9-6H9V6H-9z'), line('M-9-6L0 1.5L9-6')];
 
 /** What kind of task it is, by its type, 20 wide. */
 const taskSymbols = {
@@ -118,7 +118,7 @@ export function activityMarkers(activity, isCollapsed) {
 /** What a gateway does, for gateways 50 wide. */
 export const gatewaySymbols = {
     exclusiveGateway: () => solid('M-9.5-11H-5.4L0-3L5.4-11H9.5L2.2 0L9.5 11H5.4L0 3L-5.4 11H-9.5L-2.2 0z'),
-    parallelGateway: () => solid('M-1.9-12H1.9V-1.9H12V1.9H1.9V12H-1.9V1.9H-12V-1.9H-1.9z'),
+    parallelGateway: () => solid('M-2.5-14H2.5V-2.5H14V2.5H2.5V14H-2.5V2.5H-14V-2.5H-2.5z'),
     inclusiveGateway: () => h('circle', { class: 'bold', r: 11 }),
     complexGateway: () => h('path', { class: 'bold', d: 'M0-12V12M-12 0H12M-8.2-8.2L8.2 8.2M-8.2 8.2L8.2-8.2' }),
     eventBasedGateway: gateway => [

@@ -51,7 +51,7 @@ function view(console) {
     ];
 }
 
-export const aboutPage = {
+export default {
     title: () => t('about.title'),
     load: reader => reader.get('/v2/topology'),
     view,

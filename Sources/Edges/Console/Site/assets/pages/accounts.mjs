@@ -1,24 +1,35 @@
-// Users, groups, roles and tenants, and who is a member of which.
+// Users, groups, roles, tenants and mapping rules, and who is a member of which.
 
 import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { filled, formButton } from '../forms.mjs';
-import { actionsColumn, filterBar, pageSize, tabs, textFilter } from '../lists.mjs';
+import { actionsColumn, containing, filterBar, pageOfParts, pageSize, textFilter } from '../lists.mjs';
 import { button, card, heading, table } from '../parts.mjs';
 import { may } from '../rights.mjs';
 import { linkWith } from '../route.mjs';
 import { t } from '../text.mjs';
 import { permissionsPart, tokensPart } from './grants.mjs';
+import { quotasPart } from './quotas.mjs';
 
 const limit = 4 * pageSize;
-/** By their segment in paths. */
+/** What may be a member of anything. */
+const outsiders = ['users', 'clients', 'mapping-rules'];
+/** By their segment in paths. `texts` are what they have beside id and name. */
 const kinds = {
-    users: { id: 'username', type: 'USER', members: [] },
-    groups: { id: 'groupId', type: 'GROUP', members: ['users', 'clients'] },
-    roles: { id: 'roleId', type: 'ROLE', members: ['users', 'clients', 'groups'] },
-    tenants: { id: 'tenantId', type: 'TENANT', members: ['users', 'clients', 'groups', 'roles'] },
+    users: { type: 'USER', texts: ['email'], members: [] },
+    groups: { type: 'GROUP', texts: ['description'], members: outsiders },
+    roles: { type: 'ROLE', texts: ['description'], members: [...outsiders, 'groups'] },
+    tenants: { type: 'TENANT', texts: ['description'], members: [...outsiders, 'groups', 'roles'] },
+    'mapping-rules': { type: 'MAPPING_RULE', texts: ['claimName', 'claimValue'], members: [] },
 };
-const idNames = { users: 'username', clients: 'clientId', groups: 'groupId', roles: 'roleId' };
+const idNames = {
+    users: 'username',
+    clients: 'clientId',
+    groups: 'groupId',
+    roles: 'roleId',
+    tenants: 'tenantId',
+    'mapping-rules': 'mappingRuleId',
+};
 /** What every cluster has. Only their members can be changed. */
 const ready = {
     roles: ['admin', 'operator', 'developer', 'reader', 'worker', 'task-worker'],
@@ -28,12 +39,12 @@ const ready = {
 const pathOf = (...segments) => `/v2/${segments.map(encodeURIComponent).join('/')}`;
 
 async function loadEntities(name, reader, { route: { query } }) {
-    const { id, members } = kinds[name];
+    const [id, { members }] = [idNames[name], kinds[name]];
     const membersOf = async kind => {
         const { items } = await reader.search(pathOf(name, query.id, kind, 'search'), {}, { limit: 1_000 });
         return items.map(item => ({ kind, id: item[idNames[kind]] }));
     };
-    const filter = query.name ? { [id]: { $like: `*${query.name.replace(/[\\*?]/g, '\\$&')}*` } } : {};
+    const filter = query.name ? { [id]: containing(query.name) } : {};
     const [list, ...found] = await Promise.all([
         reader.search(pathOf(name, 'search'), filter, { limit, sort: { field: id } }),
         ...(query.id ? members.map(membersOf) : []),
@@ -43,17 +54,18 @@ async function loadEntities(name, reader, { route: { query } }) {
 
 /** Makes one, or changes `item`. */
 function entityForm(name, item) {
-    const { id } = kinds[name];
-    const isUser = name === 'users';
+    const id = idNames[name];
+    const [isUser, isRule] = [name === 'users', name === 'mapping-rules'];
     const text = (field, label, isOptional) => ({ name: field, label, isOptional, value: item?.[field] ?? '' });
     const password = { ...text('password', t('login.password'), true), type: 'password', minlength: 8 };
     return {
         title: item ? t('variables.edit', { name: item[id] }) : t(`add.${name}`),
         confirm: t('save'),
+        text: isRule && t('accounts.rule-hint'),
         fields: [
             !item && text(id, t(isUser ? 'login.username' : 'column.id')),
-            text('name', t('accounts.shown-name'), isUser),
-            isUser ? text('email', t('accounts.email'), true) : text('description', t('accounts.description'), true),
+            text('name', t(isUser ? 'accounts.shown-name' : 'column.name'), isUser),
+            ...kinds[name].texts.map(field => text(field, t(`accounts.${field}`), !isRule)),
             isUser && {
                 ...password,
                 autocomplete: 'new-password',
@@ -69,7 +81,7 @@ const deletion = (name, id) => ({
     title: t('accounts.delete', { name: id }),
     confirm: t('delete'),
     kind: 'danger',
-    text: t(name === 'users' ? 'accounts.delete-user' : 'accounts.delete-other'),
+    text: t(`accounts.delete-${{ users: 'user', 'mapping-rules': 'rule' }[name] ?? 'other'}`),
     typed: id,
     send: () => command('DELETE', pathOf(name, id)),
     done: t('accounts.deleted'),
@@ -122,7 +134,7 @@ function membersCard(name, console) {
 }
 
 function entitiesView(name, console) {
-    const { id, type, members } = kinds[name];
+    const [id, { type, texts, members }] = [idNames[name], kinds[name]];
     const { items, page, opened } = console.data;
     const allows = (verb, item) => may(console, `${type} ${verb}`, item[id]) && !ready[name]?.includes(item[id]);
     const named = (label, item) => ({ label, 'aria-label': `${label} ${item[id]}` });
@@ -143,10 +155,10 @@ function entitiesView(name, console) {
                     cell: item => (members.length > 0 ? link(item) : h('strong', null, item[id])),
                 },
                 { title: t('column.name'), cell: item => item.name ?? '–' },
-                {
-                    title: t(name === 'users' ? 'accounts.email' : 'accounts.description'),
-                    cell: item => h('span', { class: 'message' }, item.email ?? item.description ?? '–'),
-                },
+                ...texts.map(field => ({
+                    title: t(`accounts.${field}`),
+                    cell: item => h('span', { class: 'message' }, item[field] ?? '–'),
+                })),
                 actionsColumn(item => [
                     allows('UPDATE', item) && formButton(console, entityForm(name, item), named(t('edit'), item)),
                     allows('DELETE', item) && formButton(console, deletion(name, item[id]), named(t('delete'), item)),
@@ -163,25 +175,15 @@ const entityPart = name => ({
     view: console => entitiesView(name, console),
 });
 
-const parts = [
-    ...Object.keys(kinds).map(name => [name, entityPart(name)]),
-    ['permissions', permissionsPart],
-    ['tokens', tokensPart],
-];
-const partsFor = console => parts.filter(([, part]) => part.isFor?.(console) ?? true);
-const partOf = console => (partsFor(console).find(([key]) => key === console.route.key) ?? partsFor(console)[0])[1];
+const parts = {
+    ...Object.fromEntries(Object.keys(kinds).map(name => [name, entityPart(name)])),
+    quotas: quotasPart,
+    permissions: permissionsPart,
+    tokens: tokensPart,
+};
 
-export const accountsPage = {
+export default {
     title: () => t('page.accounts'),
-    isFor: ({ about }) => about?.hasLogin === true,
-    load: (reader, console) => partOf(console).load(reader, console),
-    view: console => [
-        heading({ title: t('page.accounts') }),
-        tabs(
-            console.route,
-            partsFor(console).map(([key]) => [key, t(`tab.${key}`)]),
-        ),
-        partOf(console).view(console),
-    ],
+    ...pageOfParts(parts, () => heading({ title: t('page.accounts') })),
     every: 5_000,
 };

@@ -6,7 +6,7 @@ import { dateTime } from '../figures.mjs';
 import { filled, formButton } from '../forms.mjs';
 import { actionsColumn, codeColumn } from '../lists.mjs';
 import { button, card, heading, moment, nothing, stateSign, table, word } from '../parts.mjs';
-import { seesCluster, steersCluster } from '../rights.mjs';
+import { steersCluster } from '../rights.mjs';
 import { t } from '../text.mjs';
 
 const path = '/thalweg/v1/alarms';
@@ -144,4 +144,4 @@ function view(console) {
     ];
 }
 
-export const alarmsPage = { title: () => t('page.alarms'), isFor: seesCluster, load, view };
+export default { title: () => t('page.alarms'), load, view };

@@ -5,7 +5,7 @@ import { h } from '../element.mjs';
 import { count, dateTime } from '../figures.mjs';
 import { codeColumn, filterBar, filterOf, pageAt, pager, setFilter, textFilter } from '../lists.mjs';
 import { button, choice, heading, stateSign, table } from '../parts.mjs';
-import { isAdministrator, may } from '../rights.mjs';
+import { isAdministrator } from '../rights.mjs';
 import { t } from '../text.mjs';
 
 const names = { actor: 'actorId', entity: 'entityKey', result: 'result' };
@@ -68,9 +68,8 @@ function view(console) {
     ];
 }
 
-export const auditPage = {
+export default {
     title: () => t('page.audit'),
-    isFor: console => console.about?.hasLogin === true && may(console, 'AUDIT_LOG READ'),
     load,
     view,
     every: 3_000,

@@ -1,31 +1,30 @@
 // The nodes, who leads, who lags, and what an administrator can do about it.
 
-import { command } from '../api.mjs';
+import { allOf, command } from '../api.mjs';
 import { clusterState } from '../clusters.mjs';
 import { h } from '../element.mjs';
 import { bytes, count, duration } from '../figures.mjs';
-import { tabs } from '../lists.mjs';
-import { parseMetrics } from '../metrics.mjs';
+import { pageOfParts } from '../lists.mjs';
 import { button, card, columns, facts, heading, moment, nothing, stateSign, table } from '../parts.mjs';
-import { seesCluster, steersCluster } from '../rights.mjs';
+import { steersCluster } from '../rights.mjs';
 import { t } from '../text.mjs';
 import { nodes } from './nodes.mjs';
 import { backupsPart, logPart, placementPart } from './upkeep.mjs';
 
-/** The part that the address names, if it is for this reader. */
-function partOf(console) {
-    const part = parts[console.route.key];
-    return part && (part.isFor?.(console) ?? true) ? part : parts.state;
-}
-
-const load = (reader, console) => partOf(console).load(reader, console);
-
 async function loadState(reader) {
-    const paths = ['cluster/status', 'cluster/members', 'quarantine', 'nodes'].map(path => `/thalweg/v1/${path}`);
-    const [status, members, quarantine, seen, metrics] = await Promise.all(
-        [...paths, '/metrics'].map(path => reader.get(path)),
-    );
-    return { status, members: members.items, quarantine: quarantine.items, seen, metrics: parseMetrics(metrics) };
+    const get = path => reader.get(`/thalweg/v1/${path}`);
+    const seen = get('nodes');
+    // A node that does not answer holds up nothing but its own row.
+    const figures = ({ nodeId, state }) =>
+        state === 'up' ? get(`nodes/${nodeId}`).catch(() => ({ nodeId })) : { nodeId };
+    const { members, quarantine, ...rest } = await allOf({
+        seen,
+        status: get('cluster/status'),
+        members: get('cluster/members'),
+        quarantine: get('quarantine'),
+        machines: seen.then(({ items }) => Promise.all(items.map(figures))),
+    });
+    return { ...rest, members: members.items, quarantine: quarantine.items };
 }
 
 function groups({ status }) {
@@ -99,19 +98,40 @@ function quarantined(console) {
     );
 }
 
-function answering({ data: { status, metrics }, now }) {
-    const shown = (name, text) => metrics(name).map(({ value }) => text(value))[0];
-    const date = seconds => moment(new Date(seconds * 1_000).toISOString(), now);
-    const level = { level: status.featureLevel, supported: status.supportedFeatureLevel };
+/** A part of a whole, as a bar and in words. */
+const share = (used, whole, text) =>
+    Number.isFinite(used) && whole > 0
+        ? [h('meter', { value: used, max: whole, high: 0.9 * whole, 'aria-hidden': 'true' }), ' ', text()]
+        : '–';
+
+function machines({ data, now }) {
+    const disk = ({ diskAvailableBytes: free, diskTotalBytes: all }) =>
+        share(all - free, all, () => t('cluster.free-of', { part: bytes(free), whole: bytes(all) }));
+    const memory = ({ memoryResidentBytes: used, memoryLimitBytes: all }) =>
+        share(used, all, () => t('cluster.part-of', { part: bytes(used), whole: bytes(all) }));
     return card(
-        t('cluster.answering'),
+        t('cluster.machines'),
+        table({
+            title: t('cluster.machines'),
+            items: data.machines,
+            key: one => one.nodeId,
+            columns: [
+                { title: t('column.node'), cell: one => h('strong', null, one.nodeId) },
+                { title: t('cluster.disk'), cell: disk },
+                { title: t('cluster.memory'), cell: memory },
+                { title: t('cluster.certificates'), cell: one => moment(one.certificatesExpireAt, now) },
+                { title: t('column.started'), cell: one => moment(one.startedAt, now) },
+            ],
+        }),
+    );
+}
+
+function level({ status }) {
+    const numbers = { part: status.featureLevel, whole: status.supportedFeatureLevel };
+    return card(
+        t('cluster.level'),
         facts([
-            [t('column.node'), status.nodeId],
-            [t('cluster.disk'), shown('thalweg_disk_available_bytes', bytes)],
-            [t('cluster.memory'), shown('process_resident_memory_bytes', bytes)],
-            [t('cluster.certificates'), shown('thalweg_certificate_expiry_timestamp_seconds', date)],
-            [t('column.started'), shown('process_start_time_seconds', date)],
-            [t('cluster.level'), t('cluster.level-of', level)],
+            [t('cluster.in-force'), t('cluster.part-of', numbers)],
             [t('cluster.held-back'), status.heldBackBy.join(', ')],
         ]),
     );
@@ -124,32 +144,18 @@ function stateView(console) {
         reasons.map(reason => h('p', { class: 'problem', key: reason }, reason)),
         nodes(console),
         groups(console.data),
-        columns([quarantined(console)], [answering(console)]),
+        machines(console),
+        columns([quarantined(console)], [level(console.data)]),
     ];
 }
 
-const parts = Object.assign(Object.create(null), {
+const parts = {
     state: { load: loadState, view: stateView },
     placement: placementPart,
     backups: backupsPart,
     log: logPart,
-});
-
-function view(console) {
-    const shown = Object.keys(parts).filter(key => parts[key].isFor?.(console) ?? true);
-    return [
-        heading({ title: t('page.cluster'), below: t(`cluster.${clusterState(console.status)}`) }),
-        tabs(
-            console.route,
-            shown.map(key => [key, t(`tab.${key}`)]),
-        ),
-        partOf(console).view(console),
-    ];
-}
-
-export const clusterPage = {
-    title: () => t('page.cluster'),
-    isFor: seesCluster,
-    load,
-    view,
 };
+
+const head = ({ status }) => heading({ title: t('page.cluster'), below: t(`cluster.${clusterState(status)}`) });
+
+export default { title: () => t('page.cluster'), ...pageOfParts(parts, head) };

@@ -7,7 +7,7 @@ import { count, duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { problemText } from '../notices.mjs';
 import { card, facts, heading, nothing, stateSign, table } from '../parts.mjs';
-import { seesCluster, steersCluster } from '../rights.mjs';
+import { steersCluster } from '../rights.mjs';
 import { t } from '../text.mjs';
 
 const reportBytes = 10_000_000;
@@ -147,9 +147,8 @@ function view(console) {
     ];
 }
 
-export const drillsPage = {
+export default {
     title: () => t('page.drills'),
-    isFor: seesCluster,
     load: reader => reader.get(members),
     view,
     every: 2_000,

@@ -1,11 +1,10 @@
 // All clusters that this node reaches, each with a light for itself and for each of its nodes.
 
-import { command, probe, shownCluster } from '../api.mjs';
+import { command, probe } from '../api.mjs';
 import { clusterState, clusterTag, colourOf, colours, linkToCluster, nameOf } from '../clusters.mjs';
 import { h } from '../element.mjs';
 import { filled, formButton } from '../forms.mjs';
 import { heading, word } from '../parts.mjs';
-import { isAdministrator } from '../rights.mjs';
 import { t } from '../text.mjs';
 
 const path = '/thalweg/v1/fleet';
@@ -146,9 +145,8 @@ function view(console) {
     ];
 }
 
-export const fleetPage = {
+export default {
     title: () => t('page.fleet'),
-    isFor: console => isAdministrator(console) && !shownCluster(),
     load,
     view,
 };

@@ -10,7 +10,7 @@ import { t } from '../text.mjs';
 
 // MARK: Permissions
 
-const owners = { USER: 'users', GROUP: 'groups', ROLE: 'roles', CLIENT: 'clients' };
+const owners = { USER: 'users', GROUP: 'groups', ROLE: 'roles', CLIENT: 'clients', MAPPING_RULE: 'mapping-rules' };
 /** From here on keys are of what the ready roles have, which cannot be changed. */
 const firstReadyKey = 2 ** 50;
 

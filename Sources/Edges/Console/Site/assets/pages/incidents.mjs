@@ -3,7 +3,7 @@
 import { h } from '../element.mjs';
 import { count, counted, total } from '../figures.mjs';
 import { advice, button, choice, heading, moment, nothing, table, word } from '../parts.mjs';
-import { mayForMany, mayOnInstances, seesInstances } from '../rights.mjs';
+import { mayForMany, mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { askForMany } from './bulk.mjs';
@@ -171,9 +171,8 @@ function view(console) {
     ];
 }
 
-export const incidentsPage = {
+export default {
     title: () => t('page.incidents'),
-    isFor: seesInstances,
     load,
     view,
     every: 2_000,

@@ -1,13 +1,13 @@
 // One process instance: where it is on its diagram, what it knows, what it waits for, and what can be done.
 
-import { command } from '../api.mjs';
+import { allOf, command } from '../api.mjs';
 import { drawing } from '../drawing.mjs';
 import { h } from '../element.mjs';
 import { dateTime, duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { modelOf } from '../models.mjs';
 import { button, card, columns, dialog, heading, moment, nothing, stateSign } from '../parts.mjs';
-import { may, mayForMany, mayOnInstances, seesInstances } from '../rights.mjs';
+import { may, mayForMany, mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { auditTable } from './audit.mjs';
@@ -42,42 +42,46 @@ async function loadDrawing(reader, instance) {
     return { instance, drawn, activity: { elements, flows: new Set(flows.items.map(item => item.sequenceFlowId)) } };
 }
 
-async function load(reader, console) {
-    const { key, query } = console.route;
-    const instance = await reader.find(`/v2/process-instances/${encodeURIComponent(key)}`);
-    if (!instance) return {};
-    const inside = { processInstanceKey: key };
-    const chosen = query.element ? { ...inside, elementId: query.element } : inside;
-    const newest = field => ({ limit: shown, sort: { field, order: 'DESC' } });
-    const history = await reader.search('/v2/element-instances/search', chosen, newest('startDate'));
+const newest = field => ({ limit: shown, sort: { field, order: 'DESC' } });
+
+/** The variables and the called instances of the whole instance, or of the chosen element. */
+async function loadContents(reader, { key, query: { element } }, history) {
+    const steps = element ? (await history).items.map(item => item.elementInstanceKey) : [key];
     // What is local to an element stands in its newest instance.
-    const scope = query.element ? history.items[0]?.elementInstanceKey : key;
+    const [scope] = steps;
     const calledFrom = { parentProcessInstanceKey: key };
-    if (query.element) {
-        const callers = history.items.map(item => item.elementInstanceKey);
-        calledFrom.parentElementInstanceKey = { $in: callers.length > 0 ? callers : ['0'] };
-    }
-    const isAudited = console.about.hasLogin && may(console, 'AUDIT_LOG READ');
-    const [own, incidents, jobs, variables, called, waits, messages, audit] = await Promise.all([
-        loadDrawing(reader, instance),
-        reader.search('/v2/incidents/search', { ...chosen, state: 'ACTIVE' }, newest('creationTime')),
-        reader.search('/v2/jobs/search', chosen, newest('creationTime')),
-        scope &&
-            reader.search(
-                '/v2/variables/search',
-                { ...inside, scopeKey: scope },
-                { limit: 200, sort: { field: 'name' } },
-            ),
-        reader.search('/v2/process-instances/search', calledFrom, newest('startDate')),
-        instance.endDate ? undefined : loadWaits(reader, chosen),
-        reader.search('/v2/correlated-message-subscriptions/search', chosen, newest('correlationTime')),
-        isAudited && reader.search('/v2/audit-logs/search', { entityKey: key }, newest('auditLogKey')),
-    ]);
-    const { element } = query;
-    own.tree = await loadTree(reader, console, key, own.drawn.model);
+    if (element) calledFrom.parentElementInstanceKey = { $in: scope ? steps : ['0'] };
+    const own = { processInstanceKey: key, scopeKey: scope };
+    const { variables, called } = await allOf({
+        variables: scope && reader.search('/v2/variables/search', own, { limit: 200, sort: { field: 'name' } }),
+        called: reader.search('/v2/process-instances/search', calledFrom, newest('startDate')),
+    });
     // A call activity that is chosen shows what it has called last.
     const inner = element && called.items[0] && (await loadDrawing(reader, called.items[0]));
-    return { ...own, element, history, incidents, jobs, variables, scope, called, waits, messages, audit, inner };
+    return { element, scope, variables, called, inner };
+}
+
+async function load(reader, console) {
+    const { route } = console;
+    const { key, query } = route;
+    const instance = await reader.find(`/v2/process-instances/${encodeURIComponent(key)}`);
+    if (!instance) return {};
+    const chosen = { processInstanceKey: key, elementId: query.element || undefined };
+    const isAudited = console.about.hasLogin && may(console, 'AUDIT_LOG READ');
+    const drawing = loadDrawing(reader, instance);
+    const history = reader.search('/v2/element-instances/search', chosen, newest('startDate'));
+    const { own, contents, ...lists } = await allOf({
+        own: drawing,
+        history,
+        contents: loadContents(reader, route, history),
+        tree: drawing.then(({ drawn }) => loadTree(reader, console, key, drawn.model)),
+        incidents: reader.search('/v2/incidents/search', { ...chosen, state: 'ACTIVE' }, newest('creationTime')),
+        jobs: reader.search('/v2/jobs/search', chosen, newest('creationTime')),
+        waits: !instance.endDate && loadWaits(reader, chosen),
+        messages: reader.search('/v2/correlated-message-subscriptions/search', chosen, newest('correlationTime')),
+        audit: isAudited && reader.search('/v2/audit-logs/search', { entityKey: key }, newest('auditLogKey')),
+    });
+    return { ...own, ...contents, ...lists };
 }
 
 // MARK: What can be done
@@ -244,9 +248,8 @@ function view(console) {
     ];
 }
 
-export const instancePage = {
+export default {
     title: ({ data, route }) => data?.instance?.businessId ?? t('instance.title', { key: route.key }),
-    isFor: seesInstances,
     load,
     view,
     pace: 100,

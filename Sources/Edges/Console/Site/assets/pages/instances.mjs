@@ -4,7 +4,7 @@ import { h } from '../element.mjs';
 import { count, duration, total } from '../figures.mjs';
 import { pageAt, pager, setFilter, textFilter } from '../lists.mjs';
 import { button, choice, heading, moment, stateSign, table } from '../parts.mjs';
-import { mayForMany, seesInstances } from '../rights.mjs';
+import { mayForMany } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { askForMany } from './bulk.mjs';
@@ -198,9 +198,8 @@ function view(console) {
     ];
 }
 
-export const instancesPage = {
+export default {
     title: () => t('page.instances'),
-    isFor: seesInstances,
     load,
     view,
     pace: 600,

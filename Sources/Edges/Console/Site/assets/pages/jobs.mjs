@@ -7,7 +7,7 @@ import { count, duration, total } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import * as lists from '../lists.mjs';
 import { card, choice, columns, heading, moment, nothing, table } from '../parts.mjs';
-import { mayOnInstances, seesInstances } from '../rights.mjs';
+import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 
@@ -137,9 +137,8 @@ function view(console) {
     ];
 }
 
-export const jobsPage = {
+export default {
     title: () => t('page.jobs'),
-    isFor: seesInstances,
     load,
     view,
     every: 3_000,

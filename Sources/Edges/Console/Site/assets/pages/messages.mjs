@@ -5,7 +5,7 @@ import { total } from '../figures.mjs';
 import { filled, formButton, tenantField } from '../forms.mjs';
 import { actionsColumn, codeColumn, filterBar, filterOf, instanceColumn, pageSize, textFilter } from '../lists.mjs';
 import { card, heading, moment, table } from '../parts.mjs';
-import { may, mayOnInstances, seesInstances } from '../rights.mjs';
+import { may, mayOnInstances } from '../rights.mjs';
 import { t } from '../text.mjs';
 import { typedObject, variablesInput } from './variables.mjs';
 
@@ -100,9 +100,8 @@ function view(console) {
     ];
 }
 
-export const messagesPage = {
+export default {
     title: () => t('page.messages'),
-    isFor: seesInstances,
     load,
     view,
     every: 3_000,

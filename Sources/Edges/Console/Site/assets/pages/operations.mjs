@@ -114,9 +114,8 @@ function view(console) {
     ];
 }
 
-export const operationsPage = {
+export default {
     title: () => t('page.operations'),
-    isFor: console => may(console, 'BATCH READ'),
     load,
     view,
 };

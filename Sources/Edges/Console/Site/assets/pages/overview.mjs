@@ -1,5 +1,6 @@
 // How everything is: what runs, what waits for people, and what comes next.
 
+import { allOf } from '../api.mjs';
 import { bars, lineChart } from '../charts.mjs';
 import { h } from '../element.mjs';
 import { count, total } from '../figures.mjs';
@@ -19,41 +20,34 @@ const keptSamples = 90;
 const sampleTime = 2_000;
 
 /** Adds a sample to the charts, if one is due. */
-async function pulseOf(reader, before, incidents) {
+async function pulseOf(reader, before, counting) {
     if (before && Date.now() - before.sample.time < sampleTime * 0.9) return before;
-    const [text, nodes] = await Promise.all([reader.get('/metrics'), reader.get('/thalweg/v1/nodes')]);
-    const metrics = parseMetrics(text);
-    const sample = sampleOf(metrics, nodes, Date.now());
+    const asked = [reader.get('/metrics'), reader.get('/thalweg/v1/nodes'), counting];
+    const [text, nodes, incidents] = await Promise.all(asked);
+    const sample = sampleOf(parseMetrics(text), nodes, Date.now());
     const moved = { ...(before && movement(before.sample, sample)), incidents: incidents.page.totalItems };
     return { sample, history: [...(before?.history ?? []), moved].slice(-keptSamples) };
 }
 
-async function load(reader, console) {
-    const latest = { isLatestVersion: true };
-    const [instances, affected, incidents, tasks, definitions, timers, waiting, members] = await Promise.all([
-        reader.count('/v2/process-instances/search', { state: running }),
-        reader.count('/v2/process-instances/search', { state: running, hasIncident: true }),
-        reader.search(
-            '/v2/incidents/search',
-            { state: 'ACTIVE' },
-            {
-                limit: 200,
-                sort: { field: 'creationTime', order: 'DESC' },
-            },
-        ),
-        reader.count('/v2/user-tasks/search', { state: 'CREATED' }),
-        reader.search('/v2/process-definitions/search', latest, {
-            limit: 200,
-            sort: { field: 'processDefinitionId' },
-        }),
-        reader.search('/thalweg/v1/timers/search', {}, { limit: shownRows, sort: { field: 'dueAt' } }),
-        loadBacklog(reader),
-        seesCluster(console) ? reader.get('/thalweg/v1/cluster/members') : undefined,
-    ]);
-    const ids = definitions.items.map(definition => definition.processDefinitionId);
-    const load = await reader.tally('/v2/process-instances/search', { state: running }, 'processDefinitionId', ids);
-    const pulse = members && (await pulseOf(reader, console.data?.pulse, incidents));
-    return { instances, affected, incidents, tasks, definitions, timers, waiting, members, load, pulse };
+function load(reader, console) {
+    const path = '/v2/process-instances/search';
+    const newest = { limit: 200, sort: { field: 'creationTime', order: 'DESC' } };
+    const incidents = reader.search('/v2/incidents/search', { state: 'ACTIVE' }, newest);
+    const byID = { limit: 200, sort: { field: 'processDefinitionId' } };
+    const definitions = reader.search('/v2/process-definitions/search', { isLatestVersion: true }, byID);
+    const ids = definitions.then(({ items }) => items.map(definition => definition.processDefinitionId));
+    return allOf({
+        incidents,
+        definitions,
+        instances: reader.count(path, { state: running }),
+        affected: reader.count(path, { state: running, hasIncident: true }),
+        load: reader.tally(path, { state: running }, 'processDefinitionId', ids),
+        tasks: reader.count('/v2/user-tasks/search', { state: 'CREATED' }),
+        timers: reader.search('/thalweg/v1/timers/search', {}, { limit: shownRows, sort: { field: 'dueAt' } }),
+        waiting: loadBacklog(reader),
+        members: seesCluster(console) && reader.get('/thalweg/v1/cluster/members'),
+        pulse: seesCluster(console) && pulseOf(reader, console.data?.pulse, incidents),
+    });
 }
 
 const figure = (title, page, address, isBad) =>
@@ -185,7 +179,7 @@ function view({ data, now, status }) {
     ];
 }
 
-export const overviewPage = {
+export default {
     title: () => t('page.overview'),
     load,
     view,

@@ -179,9 +179,8 @@ function view(console) {
     ];
 }
 
-export const processPage = {
+export default {
     title: ({ data }) => data?.definition?.name ?? data?.definition?.processDefinitionId ?? t('page.processes'),
-    isFor: console => may(console, 'PROCESS_DEFINITION READ_PROCESS_DEFINITION'),
     load,
     view,
     every: data => (data?.legend ? 10_000 : 1_000),

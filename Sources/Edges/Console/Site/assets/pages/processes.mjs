@@ -135,9 +135,8 @@ function view(console) {
     ];
 }
 
-export const processesPage = {
+export default {
     title: () => t('page.processes'),
-    isFor: console => may(console, 'PROCESS_DEFINITION READ_PROCESS_DEFINITION'),
     load,
     view,
     every: 2_000,

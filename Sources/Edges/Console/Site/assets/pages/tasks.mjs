@@ -248,9 +248,8 @@ function view(console) {
     ];
 }
 
-export const tasksPage = {
+export default {
     title: ({ data }) => data?.task?.name ?? t('page.tasks'),
-    isFor: console => mayOnTasks(console, 'READ'),
     load,
     view,
     pace: 500,

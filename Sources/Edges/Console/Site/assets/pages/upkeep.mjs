@@ -1,11 +1,11 @@
-// Further parts of the cluster's page: where the groups are, backups, and the node's log.
+// Further parts of the cluster's page: where the groups are, backups, and the logs of the nodes.
 
-import { command } from '../api.mjs';
+import { allOf, command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { bytes, count, dateTime } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { actionsColumn, codeColumn, filterBar } from '../lists.mjs';
-import { button, card, columns, facts, field, moment, nothing, table, word } from '../parts.mjs';
+import { button, card, choice, columns, facts, field, moment, nothing, table, word } from '../parts.mjs';
 import { isAdministrator, mayInCluster, steersCluster } from '../rights.mjs';
 import { t } from '../text.mjs';
 
@@ -161,23 +161,37 @@ export const backupsPart = {
 
 const keptLines = 500;
 
-async function loadLog(reader, { data }) {
-    const known = data?.lines ?? [];
+async function loadLog(reader, { data, route, about }) {
+    const node = route.query.node ?? `${about.nodeId}`;
+    const known = data?.node === node ? data.lines : [];
     const last = known.at(-1)?.number ?? 0;
-    const { items } = await reader.get(`/thalweg/v1/log?after=${last}`);
+    const { members, log } = await allOf({
+        members: reader.get('/thalweg/v1/cluster/members'),
+        // What a node has said last stays when it is gone, and another one can still be chosen.
+        log: reader.get(`/thalweg/v1/nodes/${encodeURIComponent(node)}/log?after=${last}`).catch(error => {
+            if (![400, 404, 502].includes(error.status)) throw error;
+            return { items: [], problem: error.message };
+        }),
+    });
     // A node that has started again counts anew.
-    return { lines: [...(items[0]?.number <= last ? [] : known), ...items].slice(-keptLines) };
+    const lines = [...(log.items[0]?.number <= last ? [] : known), ...log.items].slice(-keptLines);
+    return { node, nodes: members.items.map(member => member.nodeId), lines, problem: log.problem };
 }
 
 function logView(console) {
+    const { node, nodes, problem } = console.data;
     const wanted = console.local.wanted ?? '';
     const lines = console.data.lines.filter(line => line.text.toLowerCase().includes(wanted.toLowerCase()));
-    const shown = ({ number, text }) => h('li', { key: number, 'data-level': text.split(' ', 2)[1] }, text);
+    const shown = ({ number, level, text }) => h('li', { key: number, 'data-level': level }, text);
     const typed = event => console.change({ wanted: event.target.value });
     return [
-        filterBar(field(t('log.contains'), h('input', { value: wanted, oninput: typed }))),
+        filterBar(
+            choice(t('column.node'), node, asOptions(nodes), value => console.filter({ node: value })),
+            field(t('log.contains'), h('input', { value: wanted, oninput: typed })),
+        ),
+        problem && h('p', { class: 'problem', role: 'status', key: 'problem' }, problem),
         card(
-            t('log.title', { node: console.about.nodeId }),
+            t('log.title', { node }),
             lines.length === 0 ? nothing(t('log.none')) : h('ul', { class: 'log' }, lines.toReversed().map(shown)),
         ),
     ];

@@ -8,12 +8,16 @@ export const accountTexts = {
     'tab.groups': ['Groups', 'Gruppen'],
     'tab.roles': ['Roles', 'Rollen'],
     'tab.tenants': ['Tenants', 'Mandanten'],
+    'tab.mapping-rules': ['Mapping rules', 'Zuordnungsregeln'],
+    'tab.quotas': ['Quotas', 'Kontingente'],
     'tab.permissions': ['Permissions', 'Rechte'],
     'tab.tokens': ['Tokens', 'Token'],
     'one.users': ['User', 'Benutzer'],
     'one.clients': ['Client of the identity provider', 'Client des Identitätsdienstes'],
     'one.groups': ['Group', 'Gruppe'],
     'one.roles': ['Role', 'Rolle'],
+    'one.mapping-rules': ['Mapping rule', 'Zuordnungsregel'],
+    'add.mapping-rules': ['Add a mapping rule', 'Zuordnungsregel anlegen'],
     'add.users': ['Add a user', 'Benutzer anlegen'],
     'add.groups': ['Add a group', 'Gruppe anlegen'],
     'add.roles': ['Add a role', 'Rolle anlegen'],
@@ -21,6 +25,14 @@ export const accountTexts = {
     'accounts.shown-name': ['Full name', 'Voller Name'],
     'accounts.email': ['E-mail', 'E-Mail'],
     'accounts.description': ['Description', 'Beschreibung'],
+    'accounts.claimName': ['Claim', 'Claim'],
+    'accounts.claimValue': ['Value', 'Wert'],
+    'accounts.rule-hint': [
+        'The rule stands for every token of the identity provider whose claim has this value. Give it rights by ' +
+            'making it a member of a role, group or tenant.',
+        'Die Regel steht für jedes Token des Identitätsdienstes, dessen Claim diesen Wert hat. Rechte erhält sie ' +
+            'als Mitglied einer Rolle, einer Gruppe oder eines Mandanten.',
+    ],
     'accounts.password-hint': [
         'At least 8 characters. A user without one can only use tokens.',
         'Mindestens 8 Zeichen. Wer keines hat, kann nur Token nutzen.',
@@ -34,6 +46,10 @@ export const accountTexts = {
     'accounts.delete-user': [
         'The user’s tokens, sessions and rights end at once.',
         'Token, Sitzungen und Rechte des Benutzers enden sofort.',
+    ],
+    'accounts.delete-rule': [
+        'Tokens that match it lose at once what they had through it.',
+        'Passende Token verlieren sofort, was sie dadurch hatten.',
     ],
     'accounts.delete-other': [
         'Its members lose at once what they had through it.',
@@ -55,6 +71,20 @@ export const accountTexts = {
     'accounts.ready-hint': [
         'To see what a ready role may do, type its name, such as operator.',
         'Was eine fertige Rolle darf, zeigt ihr Name im Filter, etwa operator.',
+    ],
+    'quotas.requestsPerSecond': ['Requests a second, on each node', 'Anfragen pro Sekunde, je Knoten'],
+    'quotas.runningInstances': ['Running instances', 'Laufende Instanzen'],
+    'quotas.storedBytes': ['Stored bytes', 'Gespeicherte Bytes'],
+    'quotas.none': ['no limit', 'unbegrenzt'],
+    'quotas.full': ['full', 'voll'],
+    'quotas.change': ['Set the quotas of {name}', 'Kontingente von {name} festlegen'],
+    'quotas.change-hint': [
+        'An empty field means no limit. A full tenant can start nothing; what runs goes on.',
+        'Ein leeres Feld heißt: unbegrenzt. Ein voller Mandant kann nichts starten; was läuft, läuft weiter.',
+    ],
+    'quotas.no-tenants': [
+        'There are no such tenants. The default tenant has no quotas.',
+        'Solche Mandanten gibt es nicht. Der Standardmandant hat keine Kontingente.',
     ],
     'tokens.create': ['Create a token', 'Token erzeugen'],
     'tokens.new': ['The new token', 'Das neue Token'],

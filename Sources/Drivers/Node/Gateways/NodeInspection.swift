@@ -1,0 +1,80 @@
+import ClusterTransport
+package import Gateway
+import Identifiers
+import RaftCore
+import Records
+import Synchronization
+
+/// Tells the figures and the log of this node, and fetches those of the others.
+package struct NodeInspection: InspectionGateway {
+    private static let patience = Duration.seconds(2)
+
+    private let base: NodeBase
+    private let monitor: HealthRunner
+
+    init(_ base: NodeBase, monitor: HealthRunner) { (self.base, self.monitor) = (base, monitor) }
+
+    package func figures(of node: UInt64) async throws(InspectionFailure) -> NodeFigures {
+        if NodeID(node) == base.node { return monitor.figures.withLock { $0 } }
+        return try await ask(NodeID(node), .figuresWanted) { try NodeFigures(from: &$0) }
+    }
+
+    package func log(of node: UInt64, after number: Int) async throws(InspectionFailure) -> [LogLine] {
+        if NodeID(node) == base.node { return base.configuration.recentLog.lines(after: number) }
+        return try await ask(NodeID(node), .logWanted(after: number)) { reader in
+            try reader.list { LogLine(number: try $0.int(), level: try $0.string(), text: try $0.string()) }
+        }
+    }
+
+    /// For another node.
+    var figuresAnswer: [UInt8] {
+        var writer = ByteWriter()
+        monitor.figures.withLock { $0 }.write(to: &writer)
+        return writer.bytes
+    }
+
+    /// For another node.
+    func logAnswer(after number: Int) -> [UInt8] {
+        let lines = base.configuration.recentLog.lines(after: number)
+        var writer = ByteWriter()
+        writer.write(UInt64(lines.count))
+        for line in lines {
+            writer.write(line.number)
+            writer.write(line.level)
+            writer.write(line.text)
+        }
+        return writer.bytes
+    }
+
+    private func ask<Value>(
+        _ node: NodeID,
+        _ request: ForwardedRequest,
+        read: (inout ByteReader) throws -> Value
+    ) async throws(InspectionFailure) -> Value {
+        guard let link = base.link, base.groups.membership.configuration.allMembers.contains(node) else {
+            throw .noMember
+        }
+        do {
+            var reader = ByteReader(try await link.request(request.encoded(), to: node, timeout: Self.patience))
+            return try read(&reader)
+        } catch {
+            throw .unreachable(reason: "\(error)")
+        }
+    }
+}
+
+extension NodeFigures {
+    private static var measured: [WritableKeyPath<NodeFigures, Int64?>] {
+        [\.certificateExpiry, \.diskAvailableBytes, \.diskTotalBytes, \.memoryResidentBytes, \.memoryLimitBytes]
+    }
+
+    fileprivate func write(to writer: inout ByteWriter) {
+        writer.write(startTime)
+        for figure in Self.measured { writer.write(self[keyPath: figure]) }
+    }
+
+    fileprivate init(from reader: inout ByteReader) throws {
+        self.init(startTime: try reader.int64())
+        for figure in Self.measured { self[keyPath: figure] = try reader.optional { try $0.int64() } }
+    }
+}

@@ -1,0 +1,46 @@
+// Serves the console's files as they are in the folder, and passes all else on to a server: pages can be tried and
+// measured without a build. Usage: node front.mjs PORT PORT-OF-THE-SERVER; it ends with its input.
+
+import { readFileSync, statSync } from 'node:fs';
+import http from 'node:http';
+import { gzipSync } from 'node:zlib';
+
+const [port, serverPort] = process.argv.slice(2).map(Number);
+const site = new URL('../../../../Sources/Edges/Console/Site/', import.meta.url);
+const types = { css: 'text/css', html: 'text/html', mjs: 'text/javascript', svg: 'image/svg+xml' };
+const agent = new http.Agent({ keepAlive: true });
+const packed = new Map();
+
+function content(path) {
+    const file = new URL(path, site);
+    const time = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    if (time && packed.get(path)?.time !== time) packed.set(path, { time, bytes: gzipSync(readFileSync(file)) });
+    return time && packed.get(path).bytes;
+}
+
+function serve(response, path, fields = {}) {
+    const bytes = content(path);
+    if (!bytes) return response.writeHead(404).end();
+    const type = `${types[path.split('.').at(-1)]}; charset=utf-8`;
+    return response.writeHead(200, { 'Content-Type': type, 'Content-Encoding': 'gzip', ...fields }).end(bytes);
+}
+
+function answer(request, response) {
+    const { method, url: path, headers } = request;
+    if (/^\/assets(\/[\w-]+)+\.\w+$/.test(path)) return serve(response, path.slice(1));
+    const passed = http.request({ host: '127.0.0.1', port: serverPort, method, path, headers, agent }, reply => {
+        if (/^\/(\?|$)/.test(path)) {
+            reply.resume();
+            serve(response, 'index.html', { 'Content-Security-Policy': reply.headers['content-security-policy'] });
+        } else {
+            response.writeHead(reply.statusCode, reply.headers);
+            reply.on('error', () => response.destroy()).pipe(response);
+        }
+    });
+    passed.on('error', () => response.destroy());
+    response.on('close', () => response.writableFinished || passed.destroy());
+    return request.pipe(passed);
+}
+
+http.createServer({ keepAliveTimeout: 60_000 }, answer).listen(port, '127.0.0.1');
+process.stdin.on('end', () => process.exit()).resume();
