@@ -50,9 +50,16 @@ package struct ProcessName: Hashable, Comparable, Sendable {
 package struct ProcessChanges: Hashable, Sendable {
     /// Whether its versions have.
     package var hasOtherVersions = false
-    package var instances: [Key: ChangeKinds] = [:]
+    package private(set) var instances: [Key: ChangeKinds] = [:]
+    /// Those of all instances together, so that a listener need not look at each.
+    package private(set) var kinds: ChangeKinds = []
 
     package init() {}
+
+    package mutating func add(_ more: [Key: ChangeKinds]) {
+        for added in more.values { kinds.formUnion(added) }
+        if instances.isEmpty { instances = more } else { instances.merge(more) { $0.union($1) } }
+    }
 }
 
 /// What some committed entries of a group's log have changed.

@@ -38,6 +38,21 @@ import Testing
         #expect(round.isComplete && round.processes[Self.name]?.instances == [Key(7): .job])
     }
 
+    @Test(arguments: [1, 3, 100])
+    func `rows are known whether their instances take turns or not`(_ rowsInATurn: Int64) throws {
+        var (tally, round, job) = (ChangeTally(), Self.emptyRound, JobRecord.blank)
+        let keys = Int64(0)..<(4 * rowsInATurn)
+
+        for key in keys {
+            (job.key, job.processInstanceKey) = (Key(1_000 + key), Key(7 + key / rowsInATurn % 2))
+            tally.note(Event(JobCreated(job)))
+        }
+        for key in keys.reversed() { tally.note(Self.jobEnded(1_000 + key)) }
+        try tally.fill(&round) { $0 == .job ? nil : Self.saved($0, $1) }
+
+        #expect(round.isComplete && round.processes[Self.name]?.instances == [Key(7): .job, Key(8): .job])
+    }
+
     @Test func `too many old rows make a round incomplete, not slow`() throws {
         var (tally, round, lookups) = (ChangeTally(), Self.emptyRound, 0)
 

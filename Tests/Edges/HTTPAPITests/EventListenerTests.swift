@@ -14,7 +14,7 @@ import Testing
     private static func round(_ processes: [String], keys: ClosedRange<Int64> = 1...1) -> ChangeRound {
         var round = ChangeRound(group: GroupID(1), after: LogIndex(4), through: LogIndex(9))
         var changes = ProcessChanges()
-        changes.instances = Dictionary(uniqueKeysWithValues: keys.map { (Key($0), [.job, .task]) })
+        changes.add(Dictionary(uniqueKeysWithValues: keys.map { (Key($0), [.job, .task]) }))
         for id in processes { round.processes[ProcessName(tenantID: "north", processID: id)] = changes }
         return round
     }

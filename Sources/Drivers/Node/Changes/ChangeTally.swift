@@ -13,6 +13,18 @@ struct ChangeTally {
     /// Beyond these a round is incomplete: a million old timers that fire must not become a million queries.
     static let lookupsPerRound = 200
 
+    /// The instance that the latest events were of. Events come in runs of one instance, and most rows are gone before
+    /// their run is over: those never reach a table.
+    private struct Run {
+        static let keyLimit = 32
+
+        var instance: Key?
+        var kinds: ChangeKinds = []
+        var rows: [Key] = []
+        var variables: [Key] = []
+    }
+
+    private var run = Run()
     private var rowOwners = RecentValues<Key>()
     /// Apart from other rows, because no event says that a variable is gone.
     private var variableOwners = RecentValues<Key>()
@@ -34,16 +46,16 @@ struct ChangeTally {
         case JobCreated.number:
             if let row = event.as(JobCreated.self)?.row { made(row.key, of: row.processInstanceKey, .job) }
         case JobActivated.number:
-            if let key = event.as(JobActivated.self)?.key { changed(key, of: rowOwners[key], .job, .job) }
+            if let key = event.as(JobActivated.self)?.key { changed(key, of: owner(ofRow: key), .job, .job) }
         case JobChanged.number: touch(event.as(JobChanged.self)?.row.processInstanceKey, .job)
         case JobEnded.number: gone(event.as(JobEnded.self)?.key, .job, .job)
         case VariableCreated.number:
             guard let row = event.as(VariableCreated.self)?.row else { return }
-            variableOwners[row.key] = row.processInstanceKey
             touch(row.processInstanceKey, .variable)
+            run.variables.append(row.key)
         case VariableUpdated.number:
             guard let key = event.as(VariableUpdated.self)?.key else { return }
-            changed(key, of: variableOwners[key], .variable, .variable)
+            changed(key, of: run.variables.contains(key) ? run.instance : variableOwners[key], .variable, .variable)
         case IncidentCreated.number:
             if let row = event.as(IncidentCreated.self)?.row { made(row.key, of: row.processInstanceKey, .incident) }
         case IncidentResolved.number: gone(event.as(IncidentResolved.self)?.key, .incident, .incident)
@@ -67,6 +79,7 @@ struct ChangeTally {
             guard let key = event.as(InstanceEnded.self)?.key else { return }
             ended.append(key)
             touch(key, .instance)
+            run.variables.removeAll(keepingCapacity: true)
         case InstanceMigrated.number:
             guard let migration = event.as(InstanceMigrated.self) else { return }
             definitions[migration.key] = migration.definitionKey
@@ -86,12 +99,27 @@ struct ChangeTally {
     }
 
     private mutating func touch(_ instance: Key?, _ kinds: ChangeKinds) {
-        if let instance { touched[instance, default: []].formUnion(kinds) }
+        guard let instance else { return }
+        if instance != run.instance || run.rows.count + run.variables.count >= Run.keyLimit { endRun() }
+        run.instance = instance
+        run.kinds.formUnion(kinds)
     }
 
+    private mutating func endRun() {
+        guard let instance = run.instance else { return }
+        touched[instance, default: []].formUnion(run.kinds)
+        for row in run.rows { rowOwners[row] = instance }
+        for variable in run.variables { variableOwners[variable] = instance }
+        (run.instance, run.kinds) = (nil, [])
+        run.rows.removeAll(keepingCapacity: true)
+        run.variables.removeAll(keepingCapacity: true)
+    }
+
+    private func owner(ofRow row: Key) -> Key? { run.rows.contains(row) ? run.instance : rowOwners[row] }
+
     private mutating func made(_ row: Key, of instance: Key, _ kind: ChangeKinds) {
-        rowOwners[row] = instance
         touch(instance, kind)
+        run.rows.append(row)
     }
 
     private mutating func changed(_ row: Key, of instance: Key?, _ view: View, _ kind: ChangeKinds) {
@@ -101,13 +129,19 @@ struct ChangeTally {
     }
 
     private mutating func gone(_ row: Key?, _ view: View, _ kind: ChangeKinds) {
-        if let row { changed(row, of: rowOwners.remove(row), view, kind) }
+        guard let row else { return }
+        guard let place = run.rows.lastIndex(of: row) else {
+            return changed(row, of: rowOwners.remove(row), view, kind)
+        }
+        run.rows.remove(at: place)
+        run.kinds.formUnion(kind)
     }
 
     // MARK: Rounds
 
     /// Ends a round that nobody is told of: its events were only noted to learn whose rows are.
     mutating func dropRound() {
+        endRun()
         for key in ended { _ = definitions.remove(key) }
         (touched, strangers, changedDefinitions, ended) = ([:], [], [], [])
     }
@@ -121,6 +155,7 @@ struct ChangeTally {
             if instance == nil { round.isComplete = false }
             touch(instance, kind)
         }
+        endRun()
         // Few definitions have many instances, and a number is compared faster than two names.
         var byDefinition: [Key: [Key: ChangeKinds]] = [:]
         for (instance, kinds) in touched {
@@ -138,7 +173,7 @@ struct ChangeTally {
                 continue
             }
             if versions.contains(definition) { round.processes[name, default: .init()].hasOtherVersions = true }
-            round.processes[name, default: .init()].instances.merge(byDefinition[definition] ?? [:]) { $1 }
+            round.processes[name, default: .init()].add(byDefinition[definition] ?? [:])
         }
     }
 

@@ -134,7 +134,7 @@ extension ChangeRound {
             var changes = ProcessChanges()
             changes.hasOtherVersions = try reader.bool()
             let instances = try reader.list { (try $0.key(), ChangeKinds(rawValue: try $0.unsigned())) }
-            changes.instances = Dictionary(instances) { $1 }
+            changes.add(Dictionary(instances) { $1 })
             processes[name] = changes
         }
     }

@@ -88,7 +88,13 @@ struct EventListener {
             for key in self.filter.instances { add(key, changes.instances[key] ?? []) }
             return
         }
-        for (key, kinds) in changes.instances { add(key, kinds) }
+        if !changes.kinds.isDisjoint(with: wanted) {
+            notice.kinds.formUnion(changes.kinds.intersection(wanted))
+            for (key, kinds) in changes.instances {
+                if notice.hasMore { break }
+                add(key, kinds)
+            }
+        }
         if changes.hasOtherVersions { notice.kinds.formUnion(wanted.intersection(.process)) }
     }
 

@@ -6,9 +6,9 @@ import json
 import multiprocessing
 import os
 import pathlib
+import select
 import socket
 import statistics
-import threading
 import time
 
 from playwright.sync_api import expect
@@ -18,6 +18,9 @@ from endurance import SLACK, growth
 from servers import Node, chain, example, model
 
 STRAIGHT = model("load", '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="e"/><endEvent id="e"/>')
+LOAD = [{"processDefinitionId": "load", "variables": {"orderId": "7", "total": 40}}]
+# Instances that one of two servers gets at a time.
+TURN = 4_000
 # Notes when a text has come into the page and the frame with it is drawn.
 AWAIT_TEXT = """text => { window.seen = new Promise(resolve => new MutationObserver((_, observer) => {
     if (!document.querySelector('.page')?.textContent.includes(text)) return;
@@ -45,21 +48,18 @@ def start_many(port, bodies, started, limit=None, connections=32):
                 reply += line.recv(65_536) or exit("The server has closed a connection")
             assert reply.startswith(b"HTTP/1.1 200"), reply
         started.value += len(used)
+    for line in lines:
+        line.close()
 
 
-def listen(client, count=19):
-    """Reads unfiltered streams, and ends when one of them does."""
-    ended = threading.Event()
-
-    def read():
-        with contextlib.suppress(Exception), client.open("GET", "/thalweg/v1/events") as response:
-            while response.read1(65_536):
-                pass
-        ended.set()
-
-    for _ in range(count):
-        threading.Thread(target=read, daemon=True).start()
-    ended.wait()
+def listen(port, count=19):
+    """Reads unfiltered streams with as little work as can be, and ends when one of them does."""
+    lines = [socket.create_connection(("127.0.0.1", port)) for _ in range(count)]
+    for line in lines:
+        line.sendall(b"GET /thalweg/v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        assert line.recv(65_536).startswith(b"HTTP/1.1 200")
+    while all(line.recv(1 << 20) for line in select.select(lines, [], [])[0]):
+        time.sleep(0.05)
 
 
 @contextlib.contextmanager
@@ -78,24 +78,31 @@ def processor_seconds(node):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def cost_of_listeners(node, started, options):
-    def turn():
-        before = processor_seconds(node), started.value
-        time.sleep(options.seconds)
-        count = started.value - before[1]
-        return (processor_seconds(node) - before[0]) / count, count / options.seconds
+def cost_of_listeners(node, _, options):
+    """Two servers get the same load in short turns, so that whatever else slows the machine slows both alike."""
 
-    alone, heard = [], []
-    for _ in range(options.turns):
-        alone.append(turn())
-        with beside(listen, node.client):
-            time.sleep(2)
-            heard.append(turn())
-        # The node reads on for ten seconds after the last listener has left.
-        time.sleep(11)
-    shares = [1 - without[0] / listened[0] for without, listened in zip(alone, heard)]
-    yield "load, instances a second", f"{statistics.median(rate for _, rate in alone):.0f}", ""
-    spread = f"{statistics.median(shares):.1%} ({min(shares):.1%} to {max(shares):.1%})"
+    def both(pair, turns):
+        before = [processor_seconds(one) for one in pair]
+        for _ in range(turns):
+            for one in pair:
+                start_many(one.port, LOAD, multiprocessing.Value("q"), TURN)
+        return [processor_seconds(one) - seconds for one, seconds in zip(pair, before)]
+
+    with Node() as other:
+        pair, shares, begin = [node, other], [], time.monotonic()
+        for one in pair:
+            one.client.deploy(STRAIGHT)
+        both(pair, 3)
+        yield "load, instances a second", f"{6 * TURN / (time.monotonic() - begin):.0f}", ""
+        for _ in range(options.rounds):
+            with beside(listen, pair[0].port):
+                both(pair, 1)
+                heard, alone = both(pair, options.turns)
+            shares.append(1 - alone / heard)
+            pair.reverse()
+            # A node reads on for ten seconds after the last listener has left.
+            time.sleep(11)
+    spread = f"{statistics.mean(shares):.1%} ({min(shares):.1%} to {max(shares):.1%})"
     yield "19 event clients, share of the node's processor time", spread, "5%"
 
 
@@ -105,7 +112,7 @@ def commit_to_pixel(node, page, options):
     instance = api.start("one-task")
     job = api.job(instance)
     page.goto(f"{node.address}/#/instance/{instance}")
-    with beside(listen, api):
+    with beside(listen, node.port):
         for number in range(options.samples):
             expect(page.locator(".drawing .is-active:not(.has-incident)").first).to_be_visible()
             expect(page.locator(".card.is-bad")).to_have_count(0)
@@ -191,24 +198,22 @@ def open_tab(node, page, options):
 
 def under_load(node, page, options):
     started = multiprocessing.Value("q")
-    bodies = [{"processDefinitionId": "load", "variables": {"orderId": "7", "total": 40}}]
     node.client.deploy(STRAIGHT, example("one-task"))
-    with beside(start_many, node.port, bodies, started):
-        time.sleep(2)
-        if "clients" in options.only:
-            yield from cost_of_listeners(node, started, options)
-        if "pixel" in options.only:
+    if "pixel" in options.only:
+        with beside(start_many, node.port, LOAD, started):
+            time.sleep(2)
             yield from commit_to_pixel(node, page, options)
     if "list" in options.only:
         count = max(options.instances, started.value)
-        start_many(node.port, bodies, multiprocessing.Value("q", started.value), count)
+        start_many(node.port, LOAD, multiprocessing.Value("q", started.value), count)
         yield from list_page(node, page, count)
 
 
 # Each has a server and a tab of its own.
 PARTS = {
     ("first",): first_page,
-    ("clients", "pixel", "list"): under_load,
+    ("clients",): cost_of_listeners,
+    ("pixel", "list"): under_load,
     ("diagram",): large_diagram,
     ("tab",): open_tab,
 }
@@ -230,8 +235,8 @@ if __name__ == "__main__":
     every = [name for names in PARTS for name in names]
     parser.add_argument("--only", nargs="+", choices=every, default=every, help="leave out the other measurements")
     options = parser.parse_args()
-    sizes = (2, 5, 15, 0, 1) if options.quick else (5, 10, 100, 1_000_000, 8)
-    options.turns, options.seconds, options.samples, options.instances, options.hours = sizes
+    sizes = (2, 10, 15, 0, 1) if options.quick else (6, 40, 100, 1_000_000, 8)
+    options.rounds, options.turns, options.samples, options.instances, options.hours = sizes
     # No child inherits the threads and pipes by which the browser is driven.
     multiprocessing.set_start_method("spawn")
     print(f"{'measurement':<60}{'found':<28}at most")

@@ -2,13 +2,17 @@
 
 import functools
 import json
+import os
 import pathlib
+import signal
+import subprocess
 import tempfile
+import types
 
 from playwright.sync_api import expect
 
 from browser import BrowserTest, answer, choose_file, press, thorough
-from servers import Cluster, Node, eventually, example
+from servers import BINARY, PROJECT, Client, Cluster, Node, eventually, example
 
 
 class ClusterTests(BrowserTest):
@@ -147,6 +151,27 @@ class ClusterTests(BrowserTest):
         eventually(lambda: placement()["groups"][0]["isPinned"])
         press(page, "Balance")
         eventually(lambda: not placement()["groups"][0]["isPinned"])
+
+    @thorough
+    def test_the_fail_over_of_the_demo_is_watched_at_the_address_that_it_prints(self):
+        demo = subprocess.Popen(
+            [PROJECT / "scripts" / "demo"], stdout=subprocess.PIPE, text=True, start_new_session=True,
+            env=os.environ | {"THALWEG_BINARY": BINARY},
+        )  # fmt: skip
+        self.enterContext(demo)
+        self.addCleanup(os.killpg, demo.pid, signal.SIGINT)
+
+        def printed(words):
+            return next(line for line in demo.stdout if words in line).split()[-1].rstrip("/")
+
+        page = self.open(types.SimpleNamespace(address=printed("Watch it in the console")))
+        expect(page.locator(".nodes .is-sound")).to_have_count(3)
+
+        expect(page.locator(".nodes .is-gone")).to_have_count(1)
+        expect(page.locator(".nodes .is-sound", has_text="leads").first).to_be_visible()
+        self.picture(page, "demo-fail-over")
+        expect(page.locator(".nodes .is-sound")).to_have_count(3)
+        self.assertEqual(Client(printed("Console:")).status("GET", "/"), 200)
 
     def test_another_cluster_is_added_steered_live_and_missed_when_it_is_gone(self):
         far = self.enterContext(Node("--auth"))
