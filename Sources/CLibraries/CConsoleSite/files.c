@@ -35,6 +35,9 @@ static const struct ConsoleSiteFile files[] = {
     {"assets/css/parts.css", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/css/parts.css"
     , 0}},
+    {"assets/css/tables.css", (const unsigned char[]){
+#embed "../../Edges/Console/Site/assets/css/tables.css"
+    , 0}},
     {"assets/css/upkeep.css", (const unsigned char[]){
 #embed "../../Edges/Console/Site/assets/css/upkeep.css"
     , 0}},

@@ -3,6 +3,7 @@ package import Gateway
 import Identifiers
 import RaftCore
 import Records
+import ReplicaCore
 import Synchronization
 
 /// Tells the figures and the log of this node, and fetches those of the others.

@@ -13,9 +13,10 @@ import time
 
 from playwright.sync_api import expect
 
+from bare import BareBrowser
 from browser import new_page
 from endurance import SLACK, growth
-from servers import Node, chain, example, model
+from servers import Node, chain, eventually, example, model
 
 STRAIGHT = model("load", '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="e"/><endEvent id="e"/>')
 LOAD = [{"processDefinitionId": "load", "variables": {"orderId": "7", "total": 40}}]
@@ -135,15 +136,18 @@ def commit_to_pixel(node, page, options):
 def first_page(node, _, options):
     node.client.deploy(example("one-task"))
     lengths = []
-    for _ in range(5):
-        page = new_page()
-        page.add_init_script(f"({AWAIT_TEXT})('Overview')")
-        page.goto(node.address)
-        lengths.append(page.evaluate("async () => await window.seen - performance.timeOrigin"))
-        size = page.evaluate("performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)")
-        page.context.close()
+    with BareBrowser() as browser:
+        for _ in range(7):
+            browser.new_tab()
+            browser.send("Page.addScriptToEvaluateOnNewDocument", source=f"({AWAIT_TEXT})('Overview')")
+            # Until the browser has started what a new profile needs.
+            time.sleep(1)
+            browser.send("Page.navigate", url=node.address)
+            lengths.append(browser.evaluate("seen.then(time => time - performance.timeOrigin)"))
+            size = browser.evaluate("performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0)")
     yield "first page, bytes with its data", f"{size / 1_000:.0f} KB", "300 KB"
-    yield "first page, until it is drawn", f"{statistics.median(lengths):.0f} ms", "500 ms"
+    spread = f"{statistics.median(lengths):.0f} ms ({min(lengths):.0f} to {max(lengths):.0f})"
+    yield "first page, until it is drawn", spread, "500 ms"
 
 
 def list_page(node, page, count):
@@ -158,32 +162,33 @@ def list_page(node, page, count):
     yield f"list page over {count:,} instances", f"{statistics.median(lengths):.0f} ms", "300 ms"
 
 
-def large_diagram(node, page, options):
+def large_diagram(node, _, options):
     key = node.client.deploy(chain("large", 298))["large"]
     bodies = [{"processDefinitionId": "large", "variables": {"n": n}} for n in range(1, 298)]
-    start_many(node.port, bodies, multiprocessing.Value("q"), options.tokens - options.samples)
-    page.goto(f"{node.address}/#/process/{key}")
-    expect(page.locator(".badge-active")).to_have_count(297)
-    tools = page.context.new_cdp_session(page)
-    tools.send("Performance.enable", {"timeDomain": "threadTicks"})
-
-    def busy():
-        return next(
-            item["value"] for item in tools.send("Performance.getMetrics")["metrics"] if item["name"] == "TaskDuration"
-        )
-
-    page.evaluate("window.first = document.querySelector('[data-element=t0]')")
-    changed = """() => new Promise(resolve => new MutationObserver((_, observer) => {
+    start_many(node.port, bodies, multiprocessing.Value("q"), options.tokens)
+    changed = """new Promise(resolve => new MutationObserver((_, observer) => {
         observer.disconnect();
         requestAnimationFrame(() => setTimeout(resolve));
-    }).observe(first, { attributeFilter: ['aria-label'] }))"""
+    }).observe(document.querySelector('[data-element=t0]'), { attributeFilter: ['aria-label'] }))"""
     lengths = []
-    for _ in range(options.samples):
-        page.evaluate(f"void (window.seen = ({changed})())")
-        before = busy()
-        node.client.start("large", n=0)
-        page.evaluate("window.seen")
-        lengths.append((busy() - before) * 1_000)
+    with BareBrowser() as browser:
+
+        def busy():
+            metrics = browser.send("Performance.getMetrics")["metrics"]
+            return next(item["value"] for item in metrics if item["name"] == "TaskDuration")
+
+        browser.new_tab()
+        browser.send("Page.navigate", url=f"{node.address}/#/process/{key}")
+        eventually(lambda: browser.evaluate("document.querySelectorAll('.badge-active').length") == 297)
+        # The other pages are fetched once, soon after the first one.
+        eventually(lambda: browser.evaluate("performance.getEntries().some(one => /about.mjs/.test(one.name))"))
+        browser.send("Performance.enable", timeDomain="threadTicks")
+        for _ in range(options.samples):
+            browser.evaluate(f"void (window.seen = {changed})")
+            before = busy()
+            node.client.start("large", n=0)
+            browser.evaluate("window.seen")
+            lengths.append((busy() - before) * 1_000)
     name = f"300 elements, {options.tokens:,} tokens: main thread an update, p95"
     yield name, f"{p95(lengths):.0f} ms (median {statistics.median(lengths):.0f})", "33 ms"
 

@@ -95,7 +95,8 @@ class DiagramTests(BrowserTest):
         page.get_by_label("Show").first.select_option(label="Heat by count")
         expect(page.locator(".outline-item .count")).to_have_text(["3 ×", "3 ×", "1 ×"])
         page.get_by_label("Show").first.select_option(label="Heat by duration")
-        expect(page.locator("[data-tone=heat-4]")).to_have_attribute("data-element", "Task_Work")
+        expect(page.locator("[data-tone=heat-4]")).to_have_count(1)
+        expect(page.locator("[data-element=Task_Work]")).to_have_attribute("data-tone", "heat-4")
         self.go(page, f"process/{self.keys['call']}?element=Activity_Call")
         page.locator("[data-element=Task_Work]").click()
 

@@ -121,7 +121,7 @@ class LoginTests(BrowserTest):
         press(page, "Remove")
         answer(page, "Remove")
         expect(page.locator(".card tr")).to_have_count(0)
-        press(page, "Close")
+        press(page.locator(".card"), "Close")
         self.go(page, "accounts/mapping-rules")
         press(page, "Delete on-call")
         answer(page, "Delete", Type="on-call")

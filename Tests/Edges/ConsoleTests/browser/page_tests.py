@@ -94,6 +94,8 @@ class PageTests(BrowserTest):
                 if name == "drills":
                     choose_file(page, "report.json", json.dumps(REPORT))
                     expect(page.locator(".chart")).to_be_visible()
+                if name == "overview" and width == 1440:
+                    expect(page.locator(".chart polyline").nth(1)).to_be_attached()
                 if name == "fleet":
                     expect(page.locator(".nodes li")).to_have_count(4)
                 self.picture(page, f"{name}-{theme}-{width}", full_page=True)

@@ -50,14 +50,14 @@ test('every file that is named is there', () => {
     }
 });
 
-test('the page asks at once for the modules that every page needs, and for no others', () => {
-    const needed = new Set([new URL('assets/main.mjs', site).href]);
+test('the page asks at once for the modules that the overview needs, and for no others', () => {
+    const needed = new Set(['assets/main.mjs', 'assets/pages/overview.mjs'].map(name => new URL(name, site).href));
     for (const file of needed) {
         for (const [, name] of read(new URL(file)).matchAll(/from '(\.[^']+)'/g)) needed.add(new URL(name, file).href);
     }
     const named = [...read(new URL('index.html', site)).matchAll(/"(assets\/[^"]+\.mjs)"/g)];
     assert.deepEqual(named.map(([, name]) => new URL(name, site).href).sort(), [...needed].sort());
-    assert.ok(![...needed].some(file => /\/(pages|diagram)\//.test(file)));
+    assert.ok(![...needed].some(file => file.includes('/diagram/')));
 });
 
 test('every page has its module', async () => {

@@ -97,6 +97,7 @@ function counts(activity, id) {
 }
 
 const remembered = remembering();
+const rememberedExtent = remembering();
 
 /** It outlasts the description of its page, so it asks its diagram what choosing does. */
 const outlineItem = (element, activity, isChosen) =>
@@ -117,12 +118,10 @@ function outlineItems(items, { activity, chosen }) {
     const line = ({ element, children }) => {
         const isChosen = chosen === element.id;
         const text = `${isChosen} ${countsText(activity.elements.get(element.id))}`;
-        return h(
-            'li',
-            { key: element.id },
-            remembered(element, text, () => outlineItem(element, activity, isChosen)),
-            children.length > 0 && outlineItems(children, { activity, chosen }),
-        );
+        const item = () => h('li', { key: element.id }, outlineItem(element, activity, isChosen));
+        if (children.length === 0) return remembered(element, text, item);
+        const own = remembered(element, text, () => outlineItem(element, activity, isChosen));
+        return h('li', { key: element.id }, own, outlineItems(children, { activity, chosen }));
     };
     return h('ul', null, items.map(line));
 }
@@ -138,7 +137,7 @@ export function drawing(console, drawing) {
     const label = key => [t(key), drawing.name].filter(Boolean).join(': ');
     const all = outline(model);
     const own = all.find(({ element }) => element.id === drawing.process);
-    const extent = extentOf(planeOf(model, drawing.process));
+    const extent = rememberedExtent(model, drawing.process, () => extentOf(planeOf(model, drawing.process)));
     return h(
         'section',
         {

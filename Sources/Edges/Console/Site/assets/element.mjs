@@ -27,7 +27,7 @@ function flattened(children, into = []) {
 export function remembering() {
     const known = new WeakMap();
     return (thing, text, describe) => {
-        if (known.get(thing)?.text !== text) known.set(thing, { text, description: describe() });
+        if (!known.has(thing) || known.get(thing).text !== text) known.set(thing, { text, description: describe() });
         return known.get(thing).description;
     };
 }

@@ -49,9 +49,8 @@ export const totalOf = (counts, name) => ({
 export function bytes(value) {
     const units = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'];
     const index = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, value)) / 3));
-    return format(Intl.NumberFormat, { style: 'unit', unit: units[index], maximumFractionDigits: 1 }).format(
-        value / 1000 ** index,
-    );
+    const unit = { style: 'unit', unit: units[index], unitDisplay: index === 0 ? 'long' : 'short' };
+    return format(Intl.NumberFormat, { ...unit, maximumFractionDigits: 1 }).format(value / 1000 ** index);
 }
 
 /** A length of time in its two largest units: "2 h 5 min". */

@@ -2,6 +2,7 @@
 
 import { h } from './element.mjs';
 import { button, choice, dialog, field } from './parts.mjs';
+import { usualTenant } from './rights.mjs';
 import { t } from './text.mjs';
 
 function control(console, { name, label, hint, options, type, isOptional, isValid, ...props }) {
@@ -66,8 +67,8 @@ export const formButton = (console, form, { label = form.title, ...props } = {})
     button(label, () => askForm(console, form), { kind: form.kind, ...props });
 
 /** Asks for a tenant where there are several. */
-export const tenantField = ({ about }) =>
-    about.hasTenants && { name: 'tenantId', label: t('column.tenant'), value: about.caller.tenantIds[0] };
+export const tenantField = console =>
+    console.about.hasTenants && { name: 'tenantId', label: t('column.tenant'), value: usualTenant(console) };
 
 /** Without what was left empty. */
 export const filled = values => Object.fromEntries(Object.entries(values).filter(([, value]) => value !== ''));

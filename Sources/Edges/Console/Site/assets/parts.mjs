@@ -89,7 +89,7 @@ export function table({ title, columns, items, key, empty }) {
         { class: 'table-frame', tabindex: 0, role: 'group', 'aria-label': title },
         h(
             'table',
-            null,
+            { class: columns.length > 5 && 'is-wide' },
             h('caption', { class: 'unseen' }, title),
             h(
                 'thead',

@@ -68,7 +68,24 @@ function update(node, description) {
 const kindOf = description => (typeof description === 'string' ? '' : `${description.tag} ${description.key ?? ''}`);
 const kindOfNode = node => (described.has(node) ? kindOf(described.get(node)) : '');
 
+/** Most often the same things stand in the same order: then nothing has to be looked up. */
+function updatedInPlace(parent, children) {
+    let node = parent.firstChild;
+    for (const child of children) {
+        if (!node || (described.get(node) !== child && kindOfNode(node) !== kindOf(child))) return false;
+        node = node.nextSibling;
+    }
+    if (node) return false;
+    node = parent.firstChild;
+    for (const child of children) {
+        update(node, child);
+        node = node.nextSibling;
+    }
+    return true;
+}
+
 function renderChildren(parent, children, isVector) {
+    if (updatedInPlace(parent, children)) return;
     const left = new Map();
     for (const node of parent.childNodes) {
         const kind = kindOfNode(node);

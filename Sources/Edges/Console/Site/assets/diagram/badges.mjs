@@ -16,9 +16,10 @@ function badge(className, text, x, y) {
         width,
         node: h(
             'g',
-            { class: `badge ${className}`, transform: `translate(${x} ${y})` },
-            h('rect', { width, height: 20, rx: 10 }),
-            h('text', { x: width / 2, y: 14.3, 'font-size': 12, 'text-anchor': 'middle' }, text),
+            // Without a transformation: browsers keep a list of those, and go through it for each frame.
+            { class: `badge ${className}` },
+            h('rect', { x, y, width, height: 20, rx: 10 }),
+            h('text', { x: x + width / 2, y: y + 14.3, 'font-size': 12, 'text-anchor': 'middle' }, text),
         ),
     };
 }

@@ -99,13 +99,18 @@ export class DiagramCanvas {
 
     choose(id) {
         this.chosen = id;
-        if (id && this.model && !this.plane.shapes.has(id)) this.reveal(id);
-        if (this.model) this.mark();
+        if (!this.model) return;
+        // The first click of the two that have opened a sub-process may be heard of only now.
+        if (id && id !== this.plane.element && !this.plane.shapes.has(id)) this.reveal(id);
+        this.mark();
     }
 
     /** Goes to the plane that shows an element. */
     reveal(id) {
-        const containing = planesOf(this.model).find(plane => plane.shapes.has(id));
+        const scope = this.model.elements.get(this.model.elements.get(id)?.parent);
+        const containing =
+            planesOf(this.model).find(plane => plane.shapes.has(id)) ??
+            (isSubProcess(scope) && innerPlane(this.model, scope.id));
         if (!containing) return;
         this.path = containing === this.path[0] ? [containing] : [this.path[0], containing];
         this.draw();
@@ -121,18 +126,18 @@ export class DiagramCanvas {
     mark() {
         for (const [id, node] of this.nodes) {
             const counts = this.activity.elements.get(id);
+            const isTaken = this.activity.flows.has(id);
+            const now = `${isTaken} ${id === this.focused} ${id === this.chosen} ${countsText(counts)}`;
+            if (this.marked.get(id) === now) continue;
+            this.marked.set(id, now);
             const marks = {
-                'is-taken': this.activity.flows.has(id) || counts?.completed > 0,
+                'is-taken': isTaken || counts?.completed > 0,
                 'is-active': counts?.active > 0,
                 'has-incident': counts?.incidents > 0,
             };
-            const isStop = isFlowNode(this.model.elements.get(id));
-            const now = [...Object.values(marks), id === this.focused, id === this.chosen, countsText(counts)].join();
-            if (this.marked.get(id) === now) continue;
-            this.marked.set(id, now);
             for (const [name, isSet] of Object.entries(marks)) node.classList.toggle(name, isSet);
             node.dataset.tone = counts?.tone ?? '';
-            if (!isStop) continue;
+            if (!isFlowNode(this.model.elements.get(id))) continue;
             node.setAttribute('tabindex', id === this.focused ? 0 : -1);
             node.setAttribute('aria-pressed', id === this.chosen);
             node.setAttribute('aria-label', spokenName(this.model.elements.get(id)) + spokenCounts(counts));

@@ -78,7 +78,7 @@ function permissionsView(console) {
             key: item => item.authorizationKey,
             columns: [
                 { title: t('audit.actor'), cell: item => [item.ownerId, h('small', null, ` ${item.ownerType}`)] },
-                codeColumn(t('column.type'), 'resourceType'),
+                { ...codeColumn(t('column.type'), 'resourceType'), kind: 'narrow' },
                 { title: t('accounts.resource'), cell: item => item.resourceId ?? item.resourcePropertyName },
                 { title: t('tab.permissions'), cell: item => h('code', null, item.permissionTypes.join(', ')) },
                 actionsColumn(item => mayWithdraw && isOwn(item) && formButton(console, withdrawal(item))),

@@ -241,8 +241,9 @@ function view(console) {
         incidents(console, data),
         columns(
             [variables(console, data), waits(console, data), tree(console, data), calls(console, data)],
-            [elements(console, data), jobs(console, data)],
+            [elements(console, data)],
         ),
+        jobs(console, data),
         data.messages.items.length > 0 && arrived(data.messages, now),
         data.audit?.items?.length > 0 && card(t('page.audit'), auditTable(data.audit.items)),
     ];

@@ -148,13 +148,16 @@ function selectBox(console, item) {
     });
 }
 
+const selectAll = console =>
+    h('label', { class: 'select-all' }, h('span', null, t('select.page'), ' '), selectBox(console));
+
 function lasted(item, now) {
     return duration((item.endDate ? Date.parse(item.endDate) : now) - Date.parse(item.startDate));
 }
 
 const columns = (console, now) => [
     ...(actionsFor(console).length > 0
-        ? [{ title: selectBox(console), kind: 'narrow', cell: item => selectBox(console, item) }]
+        ? [{ title: selectAll(console), kind: 'narrow', cell: item => selectBox(console, item) }]
         : []),
     {
         title: t('column.state'),

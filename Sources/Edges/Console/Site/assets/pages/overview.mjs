@@ -21,12 +21,14 @@ const sampleTime = 2_000;
 
 /** Adds a sample to the charts, if one is due. */
 async function pulseOf(reader, before, counting) {
-    if (before && Date.now() - before.sample.time < sampleTime * 0.9) return before;
+    // The metrics are larger than all else that the page asks for, and one sample makes no chart: they come later.
+    if (!before) return { history: [] };
+    if (Date.now() - before.sample?.time < sampleTime * 0.9) return before;
     const asked = [reader.get('/metrics'), reader.get('/thalweg/v1/nodes'), counting];
     const [text, nodes, incidents] = await Promise.all(asked);
     const sample = sampleOf(parseMetrics(text), nodes, Date.now());
-    const moved = { ...(before && movement(before.sample, sample)), incidents: incidents.page.totalItems };
-    return { sample, history: [...(before?.history ?? []), moved].slice(-keptSamples) };
+    const moved = { ...(before.sample && movement(before.sample, sample)), incidents: incidents.page.totalItems };
+    return { sample, history: [...before.history, moved].slice(-keptSamples) };
 }
 
 function load(reader, console) {

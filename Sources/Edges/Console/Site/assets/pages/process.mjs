@@ -1,6 +1,6 @@
 // One version of a process: its diagram with all that runs on it.
 
-import { command } from '../api.mjs';
+import { allOf, command } from '../api.mjs';
 import { isFlowNode } from '../diagram/model.mjs';
 import { drawing } from '../drawing.mjs';
 import { h } from '../element.mjs';
@@ -18,14 +18,19 @@ import { askToStart } from './start.mjs';
 const fewElements = 30;
 
 /** Counts by element, of all instances of a version. */
-async function activityOf(reader, key, model, instances) {
+async function activityOf(reader, key, model) {
     const ids = [...(model?.elements.values() ?? [])].filter(isFlowNode).map(element => element.id);
-    // One question about some thousand instances costs less than one for each of many elements.
-    if (ids.length > fewElements && instances?.hasMoreTotalItems === false) {
-        const path = `/v2/process-definitions/${key}/statistics/element-instances`;
-        const { items } = await reader.ask(path, { filter: { state: running } });
-        const counts = items.map(({ elementId, active, incidents }) => [elementId, { active, incidents }]);
-        return { elements: new Map(counts), flows: new Set() };
+    // Each question looks at all instances, so one costs less than one for each of many elements.
+    if (ids.length > fewElements) {
+        try {
+            const path = `/v2/process-definitions/${key}/statistics/element-instances`;
+            const { items } = await reader.ask(path, { filter: { state: running } });
+            const counts = items.map(({ elementId, active, incidents }) => [elementId, { active, incidents }]);
+            return { elements: new Map(counts), flows: new Set() };
+        } catch (error) {
+            // The server refuses to count more than a million at once, or of a version that was deleted just now.
+            if (error.status !== 400 && error.status !== 404) throw error;
+        }
     }
     const filter = { processDefinitionKey: key, state: 'ACTIVE' };
     const [active, incidents] = await Promise.all([
@@ -51,27 +56,31 @@ async function calledBy(reader, element, tenantId) {
 }
 
 /** What the diagram shows: what runs, heat, or the differences from another version. */
-async function shownOn(reader, { key, query }, { model }, versions, instances) {
+async function shownOn(reader, { key, query }, { model }, versions) {
     if (heatKinds.includes(query.show)) return loadHeat(reader, key, query.show);
-    const definition = versions.find(item => item.processDefinitionKey === query.show);
+    const definition = query.show && (await versions).items.find(item => item.processDefinitionKey === query.show);
     const drawn = definition && (await modelOf(reader, query.show));
-    if (!model || !drawn?.model) return { activity: await activityOf(reader, key, model, instances) };
+    if (!model || !drawn?.model) return { activity: await activityOf(reader, key, model) };
     const { before, after, legend } = differences(drawn.model, model);
     return { activity: after, legend, second: { definition, drawn, activity: before } };
 }
 
-async function load(reader, { route }) {
+async function load(reader, { route, data }) {
     const { key, query } = route;
-    const definition = await reader.find(`/v2/process-definitions/${encodeURIComponent(key)}`);
+    const find = () => reader.find(`/v2/process-definitions/${encodeURIComponent(key)}`);
+    // A version never changes; that it is still there, the list of versions says.
+    const definition = data?.definition ?? (await find());
     if (!definition) return {};
     const { processDefinitionId, tenantId } = definition;
+    const drawn = await modelOf(reader, key);
     const newest = { limit: 200, sort: { field: 'version', order: 'DESC' } };
-    const [drawn, { items: versions }, instances] = await Promise.all([
-        modelOf(reader, key),
-        reader.search('/v2/process-definitions/search', { processDefinitionId, tenantId }, newest),
-        reader.count('/v2/process-instances/search', { processDefinitionKey: key, state: running }),
-    ]);
-    const shown = await shownOn(reader, route, drawn, versions, instances);
+    const listing = reader.search('/v2/process-definitions/search', { processDefinitionId, tenantId }, newest);
+    const { versions, instances, shown } = await allOf({
+        versions: listing.then(({ items }) => items),
+        instances: reader.count('/v2/process-instances/search', { processDefinitionKey: key, state: running }),
+        shown: shownOn(reader, route, drawn, listing),
+    });
+    if (!versions.some(item => item.processDefinitionKey === key) && !(await find())) return {};
     shown.second ??= await calledBy(reader, drawn.model?.elements.get(query.element), tenantId);
     return { definition, drawn, versions, instances, ...shown };
 }

@@ -4,7 +4,7 @@ import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { total } from '../figures.mjs';
 import { field, heading, table } from '../parts.mjs';
-import { may } from '../rights.mjs';
+import { may, usualTenant } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { running } from './selection.mjs';
@@ -26,7 +26,7 @@ async function load(reader) {
     return { items, instances, incidents };
 }
 
-const tenantOf = ({ local, about }) => local.tenant ?? about.caller.tenantIds[0];
+const tenantOf = console => console.local.tenant ?? usualTenant(console);
 
 const tenantChoice = console =>
     field(

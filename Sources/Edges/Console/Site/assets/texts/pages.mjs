@@ -28,7 +28,7 @@ export const pageTexts = {
     save: ['Save', 'Speichern'],
     edit: ['Edit', 'Ändern'],
     'search.label': ['Search instances', 'Instanzen suchen'],
-    'search.hint': ['Key, business id, name = value', 'Schlüssel, Vorgang, Name = Wert'],
+    'search.hint': ['A key, a business id, or variable = value', 'Schlüssel, Vorgang oder Variable = Wert'],
     'stale.as-of': ['As of {time}.', 'Stand {time}.'],
     'stale.never': ['No answer yet.', 'Noch keine Antwort.'],
     'stale.no-majority': [
