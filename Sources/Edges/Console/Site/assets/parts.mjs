@@ -77,11 +77,12 @@ export const nothing = text => h('p', { class: 'nothing' }, text);
 
 /**
  * A table; narrow screens show each row as a card.
- * @param {{title: string, columns: object[], items: object[], key: (item: object) => string, empty?: string}} table
- *     a column has a `title` and a function `cell` from an item to what it shows; perhaps a `kind`, its class, and
+ * @param {{title: string, columns: object[], items: object[], key: (item: object) => string, empty?: string,
+ *     isWide?: boolean}} table what `isWide` has too many columns for a screen of middle size, too.
+ *     A column has a `title` and a function `cell` from an item to what it shows; perhaps a `kind`, its class, and
  *     `isUnseen` if its title is only read aloud
  */
-export function table({ title, columns, items, key, empty }) {
+export function table({ title, columns, items, key, empty, isWide }) {
     if (items.length === 0) return nothing(empty ?? t('none'));
     return h(
         'div',
@@ -89,7 +90,7 @@ export function table({ title, columns, items, key, empty }) {
         { class: 'table-frame', tabindex: 0, role: 'group', 'aria-label': title },
         h(
             'table',
-            { class: columns.length > 5 && 'is-wide' },
+            { class: isWide && 'is-wide' },
             h('caption', { class: 'unseen' }, title),
             h(
                 'thead',

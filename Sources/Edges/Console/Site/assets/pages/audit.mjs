@@ -17,6 +17,7 @@ export const auditTable = items =>
     table({
         title: t('page.audit'),
         items,
+        isWide: true,
         key: entry => entry.auditLogKey,
         empty: t('audit.none'),
         columns: [

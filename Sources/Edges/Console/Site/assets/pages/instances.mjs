@@ -193,6 +193,7 @@ function view(console) {
         table({
             title: t('page.instances'),
             items: instances.items,
+            isWide: true,
             key: item => item.processInstanceKey,
             empty: t('instances.none'),
             columns: columns(console, now),

@@ -120,6 +120,7 @@ function view(console) {
         table({
             title: t('jobs.title'),
             items: data.jobs.items,
+            isWide: true,
             key: job => job.jobKey,
             empty: t('jobs.none'),
             columns: [

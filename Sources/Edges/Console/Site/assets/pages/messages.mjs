@@ -62,7 +62,7 @@ const places = () => [
 ];
 
 const list = (title, { items, page }, key, columns) =>
-    card(items.length > 0 ? `${title} (${total(page)})` : title, table({ title, items, key, columns }));
+    card(items.length > 0 ? `${title} (${total(page)})` : title, table({ title, items, key, columns, isWide: true }));
 
 export const arrived = (correlated, now) =>
     list(t('messages.arrived'), correlated, item => `${item.messageKey} ${item.subscriptionKey}`, [

@@ -96,6 +96,7 @@ export function nodes(console) {
         table({
             title: t('cluster.nodes'),
             items: members,
+            isWide: true,
             key: one => one.nodeId,
             columns: columns.filter(Boolean),
         }),
