@@ -13,6 +13,7 @@ package struct ConsoleServices: Sendable {
     package var fleet: FleetBook?
     package var inspection: (any InspectionGateway)?
     let seats = StreamSeats()
+    let beat = StreamBeat()
 
     package init() {}
 }

@@ -44,6 +44,17 @@ import Testing
         let text = listener.hear([Self.round(["a"], keys: 1...100_000)])
 
         #expect(text.contains(#""processInstanceKeys":["77777"],"hasMoreInstances":false"#))
+        #expect(!listener.isFlooded)
+    }
+
+    @Test func `a client is flooded for as long as there are more instances than it is told of`() {
+        var listener = Self.listener()
+
+        _ = listener.hear([Self.round(["a"], keys: 1...51)])
+        #expect(listener.isFlooded)
+        _ = listener.hear([Self.round(["a"], keys: 1...50)])
+
+        #expect(!listener.isFlooded)
     }
 
     @Test func `a round that is incomplete has every client read anew`() {

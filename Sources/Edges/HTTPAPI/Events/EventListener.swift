@@ -28,6 +28,8 @@ struct EventListener {
     /// Nil on a server without login.
     let access: Access?
     var position: EventPosition
+    /// Whether the last rounds had more instances for this client than it was told.
+    var isFlooded = false
 
     /// An event that says only how far the client has heard.
     func event(_ name: String) -> String { "event: \(name)\nid: \(self.position.text)\ndata: {}\n\n" }
@@ -48,6 +50,7 @@ struct EventListener {
             }
         }
         let told = notices.filter { !$0.value.kinds.isEmpty }.sorted { $0.key < $1.key }
+        self.isFlooded = told.contains { $0.value.hasMore }
         guard told.count <= Self.eventsAtOnce else { return self.event("reset") }
         let isComplete = rounds.allSatisfy(\.isComplete)
         var text = ""

@@ -6,7 +6,8 @@ import ProcessEngine
 enum EventRoutes {
     static let routes = [Route(.GET, "/thalweg/v1/events", stream).needing(.login)]
 
-    private static let pace = Duration.milliseconds(100)
+    /// Who cannot be told of every instance anyway is told less often.
+    private static let beatsInFlood = 3
     private static let heartbeat = Duration.seconds(5)
     private static let valuesPerFilter = 50
 
@@ -24,8 +25,11 @@ enum EventRoutes {
             if resumed == nil { listener.skip(await changes.changes(after: [:])) }
             write(listener.event("ready") + (lastID != nil && resumed == nil ? listener.event("reset") : ""))
             var writtenAt = ContinuousClock.now
-            repeat {
+            var beats = 0
+            while !Task.isCancelled {
+                for _ in 0..<beats { await call.backend.console.beat.next() }
                 var text = listener.hear(await changes.changes(after: listener.position.entries))
+                beats = listener.isFlooded ? Self.beatsInFlood : 1
                 if text.isEmpty, ContinuousClock.now - writtenAt >= Self.heartbeat {
                     text = listener.event("heartbeat")
                 }
@@ -33,7 +37,7 @@ enum EventRoutes {
                 if let caller = call.caller, await call.backend.gate?.stillAdmits(caller) != true { break }
                 write(text)
                 writtenAt = .now
-            } while (try? await Task.sleep(for: Self.pace)) != nil
+            }
             withExtendedLifetime(seat) {}
         }
     }

@@ -57,11 +57,11 @@ class ClusterTests(BrowserTest):
         expect(page.locator(".banner")).to_have_count(0)
 
     def test_an_operator_moves_the_lead_rehearses_backs_up_and_plans_a_window(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
+        folder, backups = (self.enterContext(tempfile.TemporaryDirectory()) for _ in range(2))
         told, alarms = pathlib.Path(folder, "told"), pathlib.Path(folder, "alarms.json")
         channel = {"name": "bell", "type": "command", "command": ["/usr/bin/tee", f"{told}"]}
         alarms.write_text(json.dumps({"channels": [channel]}))
-        first = ["--backup-dir", f"{folder}/backups", "--backup-every", "never", "--alarms", alarms]
+        first = ["--backup-dir", backups, "--backup-every", "never", "--alarms", alarms]
         cluster = self.enterContext(Cluster("--log-format", "json", first=first))
         page = self.open(cluster.nodes[0], "cluster")
 
@@ -81,11 +81,11 @@ class ClusterTests(BrowserTest):
         self.go(page, "cluster/log")
         page.get_by_label("Contains").fill("backup")
         expect(page.locator(".log li").first).to_contain_text("backup")
-        page.get_by_label("Contains").fill(cluster.nodes[2].data)
-        expect(page.locator(".log")).to_have_count(0)
+        own = cluster.nodes[2].client.ask("GET", "/thalweg/v1/nodes/3/log")["items"][0]["text"]
+        page.get_by_label("Contains").fill("")
         page.get_by_label("Node").select_option("3")
-        line = page.locator(".log li").first
-        expect(line).to_have_attribute("data-level", json.loads(line.inner_text())["level"])
+        expect(page.locator(".log li").last).to_have_text(own)
+        expect(page.locator(".log li").last).to_have_attribute("data-level", json.loads(own)["level"])
         self.go(page, "alarms")
         press(page, "Test a channel")
         answer(page, "Test a channel")
@@ -154,18 +154,21 @@ class ClusterTests(BrowserTest):
 
     @thorough
     def test_the_fail_over_of_the_demo_is_watched_at_the_address_that_it_prints(self):
-        demo = subprocess.Popen(
-            [PROJECT / "scripts" / "demo"], stdout=subprocess.PIPE, text=True, start_new_session=True,
-            env=os.environ | {"THALWEG_BINARY": BINARY},
-        )  # fmt: skip
+        # At a terminal it waits until the viewer is ready.
+        ours, its = os.openpty()
+        terminal = self.enterContext(open(ours, errors="replace"))
+        options = {"stdin": its, "stdout": its, "start_new_session": True}
+        demo = subprocess.Popen([PROJECT / "scripts" / "demo"], env=os.environ | {"THALWEG_BINARY": BINARY}, **options)
+        os.close(its)
         self.enterContext(demo)
         self.addCleanup(os.killpg, demo.pid, signal.SIGINT)
 
         def printed(words):
-            return next(line for line in demo.stdout if words in line).split()[-1].rstrip("/")
+            return next(line for line in terminal if words in line).split()[-1].rstrip("/")
 
         page = self.open(types.SimpleNamespace(address=printed("Watch it in the console")))
         expect(page.locator(".nodes .is-sound")).to_have_count(3)
+        os.write(ours, b"\n")
 
         expect(page.locator(".nodes .is-gone")).to_have_count(1)
         expect(page.locator(".nodes .is-sound", has_text="leads").first).to_be_visible()

@@ -1,0 +1,23 @@
+import Synchronization
+
+/// Wakes all event streams of a node together. A timer for each would cost more than what they send.
+final class StreamBeat: Sendable {
+    private static let pace = Duration.milliseconds(100)
+
+    private let waiting = Mutex<[CheckedContinuation<Void, Never>]>([])
+
+    /// Returns at the next beat, also in a task that is cancelled. Nothing beats while nobody waits.
+    func next() async {
+        await withCheckedContinuation { continuation in
+            let isFirst = self.waiting.withLock { waiting in
+                waiting.append(continuation)
+                return waiting.count == 1
+            }
+            guard isFirst else { return }
+            Task {
+                try? await Task.sleep(for: Self.pace)
+                for woken in self.waiting.withLock({ exchange(&$0, with: []) }) { woken.resume() }
+            }
+        }
+    }
+}
