@@ -65,7 +65,6 @@ class ClusterTests(BrowserTest):
         cluster = self.enterContext(Cluster("--log-format", "json", first=first))
         page = self.open(cluster.nodes[0], "cluster")
 
-        expect(page.locator(".card", has_text="Machines").locator("td", has_text="free of")).to_have_count(3)
         page.get_by_role("button", name="Have it lead").first.click()
         answer(page, "Have it lead")
         self.expect_told(page, "leads.")
@@ -98,7 +97,10 @@ class ClusterTests(BrowserTest):
         press(silences, "End it")
         expect(silences).not_to_contain_text("2099")
 
-        self.go(page, "cluster")
+    def test_a_node_is_added_and_removed_and_another_one_gets_its_vote(self):
+        cluster = self.enterContext(Cluster())
+        page = self.open(cluster.nodes[0], "cluster")
+
         press(page, "Add a node")
         answer(page, "Add a node", Node="4", Address="127.0.0.1:9")
         press(page.locator("tr", has_text="Learner"), "Remove")
@@ -107,8 +109,16 @@ class ClusterTests(BrowserTest):
         self.assertEqual(cluster.nodes[0].client.status("GET", "/thalweg/v1/nodes/9"), 404)
 
         self.enterContext(cluster.joined(5))
+        expect(page.locator(".card", has_text="Machines").locator("td", has_text="free of")).to_have_count(4)
         press(page.locator("tr", has_text="Learner"), "Give it a vote")
-        answer(page, "Give it a vote")
+
+        def is_promoted():
+            """It is refused until the learner has caught up."""
+            with page.expect_response("**/promote") as reply:
+                answer(page, "Give it a vote")
+            return reply.value.ok
+
+        eventually(is_promoted)
         self.expect_told(page, "Node 5 has a vote.")
 
     def test_what_has_ended_the_server_twice_is_let_out_of_the_quarantine(self):

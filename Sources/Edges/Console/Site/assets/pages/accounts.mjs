@@ -1,8 +1,9 @@
 // Users, groups, roles, tenants and mapping rules, and who is a member of which.
 
-import { command } from '../api.mjs';
+import { command, Reader } from '../api.mjs';
 import { h } from '../element.mjs';
-import { filled, formButton } from '../forms.mjs';
+import { counted } from '../figures.mjs';
+import { askForm, filled, formButton } from '../forms.mjs';
 import { actionsColumn, containing, filterBar, pageOfParts, pageSize, textFilter } from '../lists.mjs';
 import { button, card, heading, table } from '../parts.mjs';
 import { may } from '../rights.mjs';
@@ -12,6 +13,7 @@ import { permissionsPart, tokensPart } from './grants.mjs';
 import { quotasPart } from './quotas.mjs';
 
 const limit = 4 * pageSize;
+const memberLimit = 1_000;
 /** What may be a member of anything. */
 const outsiders = ['users', 'clients', 'mapping-rules'];
 /** By their segment in paths. `texts` are what they have beside id and name. */
@@ -38,18 +40,23 @@ const ready = {
 
 const pathOf = (...segments) => `/v2/${segments.map(encodeURIComponent).join('/')}`;
 
-async function loadEntities(name, reader, { route: { query } }) {
-    const [id, { members }] = [idNames[name], kinds[name]];
-    const membersOf = async kind => {
-        const { items } = await reader.search(pathOf(name, query.id, kind, 'search'), {}, { limit: 1_000 });
+async function membersOf(reader, name, id) {
+    const ofKind = async kind => {
+        const { items } = await reader.search(pathOf(name, id, kind, 'search'), {}, { limit: memberLimit });
         return items.map(item => ({ kind, id: item[idNames[kind]] }));
     };
+    return (await Promise.all(kinds[name].members.map(ofKind))).flat();
+}
+
+async function loadEntities(name, reader, { route: { query } }) {
+    const id = idNames[name];
     const filter = query.name ? { [id]: containing(query.name) } : {};
-    const [list, ...found] = await Promise.all([
+    const opened = kinds[name].members.length > 0 ? query.id : undefined;
+    const [list, members] = await Promise.all([
         reader.search(pathOf(name, 'search'), filter, { limit, sort: { field: id } }),
-        ...(query.id ? members.map(membersOf) : []),
+        opened && membersOf(reader, name, opened),
     ]);
-    return { ...list, opened: members.length > 0 ? query.id : undefined, members: found.flat() };
+    return { ...list, opened, members };
 }
 
 /** Makes one, or changes `item`. */
@@ -77,15 +84,21 @@ function entityForm(name, item) {
     };
 }
 
-const deletion = (name, id) => ({
-    title: t('accounts.delete', { name: id }),
-    confirm: t('delete'),
-    kind: 'danger',
-    text: t(`accounts.delete-${{ users: 'user', 'mapping-rules': 'rule' }[name] ?? 'other'}`),
-    typed: id,
-    send: () => command('DELETE', pathOf(name, id)),
-    done: t('accounts.deleted'),
-});
+/** First finds out how many it would touch. */
+async function askToDelete(console, name, id) {
+    let members;
+    if (!(await console.act(async () => void (members = await membersOf(new Reader(), name, id))))) return;
+    const page = { totalItems: members.length, hasMoreTotalItems: members.length >= memberLimit };
+    askForm(console, {
+        title: t('accounts.delete', { name: id }),
+        confirm: t('delete'),
+        kind: 'danger',
+        text: counted(`accounts.delete-${{ users: 'user', 'mapping-rules': 'rule' }[name] ?? 'other'}`, page),
+        typed: id,
+        send: () => command('DELETE', pathOf(name, id)),
+        done: t('accounts.deleted'),
+    });
+}
 
 function membersCard(name, console) {
     const { opened, members } = console.data;
@@ -138,6 +151,11 @@ function entitiesView(name, console) {
     const { items, page, opened } = console.data;
     const allows = (verb, item) => may(console, `${type} ${verb}`, item[id]) && !ready[name]?.includes(item[id]);
     const named = (label, item) => ({ label, 'aria-label': `${label} ${item[id]}` });
+    const deleting = one =>
+        button(t('delete'), () => askToDelete(console, name, one), {
+            kind: 'danger',
+            'aria-label': t('accounts.delete', { name: one }),
+        });
     const link = item => h('a', { class: 'row-link', href: linkWith(console.route, { id: item[id] }) }, item[id]);
     return [
         opened && membersCard(name, console),
@@ -161,7 +179,7 @@ function entitiesView(name, console) {
                 })),
                 actionsColumn(item => [
                     allows('UPDATE', item) && formButton(console, entityForm(name, item), named(t('edit'), item)),
-                    allows('DELETE', item) && formButton(console, deletion(name, item[id]), named(t('delete'), item)),
+                    allows('DELETE', item) && deleting(item[id]),
                 ]),
             ],
         }),

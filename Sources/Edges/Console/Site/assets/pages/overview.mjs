@@ -80,8 +80,10 @@ function busiest({ definitions, load }) {
 
 function charts({ pulse }) {
     if (!pulse) return undefined;
+    // The lines fill their charts after twenty seconds, and then get denser.
+    const slots = Math.max(10, pulse.history.length);
     const chart = (title, name, text, note) =>
-        lineChart({ title, text, note, slots: keptSamples, values: pulse.history.map(moved => moved[name]) });
+        lineChart({ title, text, note, slots, values: pulse.history.map(moved => moved[name]) });
     return h(
         'div',
         { class: 'charts', key: 'charts' },

@@ -52,8 +52,8 @@ export const accountTexts = {
         'Passende Token verlieren sofort, was sie dadurch hatten.',
     ],
     'accounts.delete-other': [
-        'Its members lose at once what they had through it.',
-        'Die Mitglieder verlieren sofort, was sie dadurch hatten.',
+        '{number} {count|member loses|members lose} at once what it gives.',
+        '{number} {count|Mitglied verliert|Mitglieder verlieren} sofort alle Rechte daraus.',
     ],
     'accounts.deleted': ['It is deleted.', 'Es ist gelöscht.'],
     'accounts.members-of': ['Members of {name}', 'Mitglieder von {name}'],

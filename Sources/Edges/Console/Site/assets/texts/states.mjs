@@ -89,8 +89,8 @@ export const stateTexts = {
     'problem.403': ['Ask an administrator for this right.', 'Bitten Sie die Verwaltung um dieses Recht.'],
     'problem.404': ['It may have ended in the meantime.', 'Vielleicht ist es inzwischen beendet.'],
     'problem.409': [
-        'Somebody or something was faster. Look at its state, then decide again.',
-        'Jemand oder etwas war schneller. Sehen Sie den Zustand an und entscheiden Sie neu.',
+        'That cannot be done as things stand. Look at them, then decide again.',
+        'So, wie die Dinge stehen, geht das nicht. Sehen Sie nach und entscheiden Sie neu.',
     ],
     'problem.413': ['Send less at once.', 'Bitte weniger auf einmal senden.'],
     'problem.502': ['The page asks again by itself.', 'Die Seite fragt selbst wieder nach.'],
