@@ -42,6 +42,9 @@ class DiagramTests(BrowserTest):
         page.keyboard.press("Escape")
         page.get_by_role("link", name="Skip to content").press("Enter")
         expect(page.locator("#content")).to_be_focused()
+        self.go(page, "about")
+        press(page, "Keys")
+        expect(page.locator("dialog")).to_contain_text("Along the flows")
 
     def test_an_enlarged_diagram_is_moved_by_its_small_picture_and_chosen_in_by_its_outline(self):
         page = self.open(self.node, f"process/{self.keys['order-process']}")

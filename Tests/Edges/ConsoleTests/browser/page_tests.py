@@ -81,7 +81,8 @@ class PageTests(BrowserTest):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         far = cls.enterClassContext(Node("--console-name", MARKUP, "--console-colour", "amber"))
         first = ["--backup-dir", folder, "--backup-every", "never", "--fleet-allow", far.address]
-        cluster = cls.enterClassContext(Cluster("--auth", "--multi-tenancy", "--console-name", "Production", first=first))
+        every = ["--auth", "--multi-tenancy", "--console-name", "Production"]
+        cluster = cls.enterClassContext(Cluster(*every, first=first))
         cls.node = cluster.nodes[0]
         cls.pages = fill(cls.node.client, far)
 

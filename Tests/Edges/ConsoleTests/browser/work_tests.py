@@ -70,6 +70,8 @@ class WorkTests(BrowserTest):
 
         expect(page.locator(".notice.is-problem")).to_contain_text("in the meantime")
         expect(page.locator(".card.is-bad")).to_have_count(0)
+        press(page, "Close")
+        expect(page.locator(".notice")).to_have_count(0)
 
     def test_many_instances_are_cancelled_only_when_their_number_was_typed(self):
         self.api.deploy(example("one-task", "many"))
@@ -166,6 +168,9 @@ class WorkTests(BrowserTest):
         self.api.fail(called, "inside")
 
         expect(page.locator("[data-element=Task_Work]")).to_contain_class("has-incident")
+        page.locator("[data-element=Task_Work]").click()
+        expect(page.locator("h1")).to_have_text(called)
+        expect(page.locator(".above")).to_contain_text(f"called by {instance}")
 
     def test_the_tree_opens_a_loop_and_shows_its_first_instances(self):
         self.api.deploy(LOOP)
@@ -229,6 +234,10 @@ class WorkTests(BrowserTest):
         press(page.locator("tr", has_text="k-1"), "Send it")
         answer(page, "Publish a message")
         expect(page.locator(".card", has_text="have arrived")).to_contain_text("k-1")
+        press(page, "Publish a message")
+        answer(page, "Publish a message", Name="message-arrived", Correlation="k-2", If="One hour")
+        expect(page.locator("dialog")).to_have_count(0)
+        self.assertEqual(self.state(self.api.start("message", key="k-2")), "COMPLETED")
         press(page, "Broadcast a signal")
         answer(page, "Broadcast a signal", Name="go")
         self.expect_told(page, "on its way")
@@ -243,6 +252,8 @@ class WorkTests(BrowserTest):
         press(page.locator("tr", has_text=working), "Set retries")
         answer(page, "Save", Retries="9")
         self.expect_told(page, "are set")
+        page.get_by_label("State").select_option(label="Failed")
+        expect(page.locator("tr", has_text=working)).to_have_count(0)
 
         self.assertEqual(self.state(waiting), "COMPLETED")
         self.assertEqual(self.api.search("jobs", processInstanceKey=working)[0]["retries"], 9)
