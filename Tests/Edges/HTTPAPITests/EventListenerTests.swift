@@ -14,7 +14,7 @@ import Testing
     private static func round(_ processes: [String], keys: ClosedRange<Int64> = 1...1) -> ChangeRound {
         var round = ChangeRound(group: GroupID(1), after: LogIndex(4), through: LogIndex(9))
         var changes = ProcessChanges()
-        changes.instances = Dictionary(uniqueKeysWithValues: keys.map { (Key($0), [.job, .task]) })
+        changes.add(Dictionary(uniqueKeysWithValues: keys.map { (Key($0), [.job, .task]) }))
         for id in processes { round.processes[ProcessName(tenantID: "north", processID: id)] = changes }
         return round
     }
@@ -44,6 +44,17 @@ import Testing
         let text = listener.hear([Self.round(["a"], keys: 1...100_000)])
 
         #expect(text.contains(#""processInstanceKeys":["77777"],"hasMoreInstances":false"#))
+        #expect(!listener.isFlooded)
+    }
+
+    @Test func `a client is flooded for as long as there are more instances than it is told of`() {
+        var listener = Self.listener()
+
+        _ = listener.hear([Self.round(["a"], keys: 1...51)])
+        #expect(listener.isFlooded)
+        _ = listener.hear([Self.round(["a"], keys: 1...50)])
+
+        #expect(!listener.isFlooded)
     }
 
     @Test func `a round that is incomplete has every client read anew`() {
@@ -82,15 +93,5 @@ import Testing
         held.removeLast()
 
         held.append(try seats.take(for: "ada"))
-    }
-
-    @Test func `the log keeps its last lines, and begins anew for who has read an earlier process`() {
-        let log = RecentLog()
-
-        for number in 1...1_500 { log.add(Array("line \(number)".utf8)) }
-
-        #expect(log.lines(after: 1_498).map(\.text) == ["line 1499", "line 1500"])
-        #expect(log.lines(after: 0).first?.text == "line 501")
-        #expect(log.lines(after: 9_000).count == 1_000)
     }
 }

@@ -10,7 +10,7 @@ import { t } from '../text.mjs';
 
 // MARK: Permissions
 
-const owners = { USER: 'users', GROUP: 'groups', ROLE: 'roles', CLIENT: 'clients' };
+const owners = { USER: 'users', GROUP: 'groups', ROLE: 'roles', CLIENT: 'clients', MAPPING_RULE: 'mapping-rules' };
 /** From here on keys are of what the ready roles have, which cannot be changed. */
 const firstReadyKey = 2 ** 50;
 
@@ -78,7 +78,7 @@ function permissionsView(console) {
             key: item => item.authorizationKey,
             columns: [
                 { title: t('audit.actor'), cell: item => [item.ownerId, h('small', null, ` ${item.ownerType}`)] },
-                codeColumn(t('column.type'), 'resourceType'),
+                { ...codeColumn(t('column.type'), 'resourceType'), kind: 'narrow' },
                 { title: t('accounts.resource'), cell: item => item.resourceId ?? item.resourcePropertyName },
                 { title: t('tab.permissions'), cell: item => h('code', null, item.permissionTypes.join(', ')) },
                 actionsColumn(item => mayWithdraw && isOwn(item) && formButton(console, withdrawal(item))),

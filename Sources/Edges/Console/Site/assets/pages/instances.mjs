@@ -4,7 +4,7 @@ import { h } from '../element.mjs';
 import { count, duration, total } from '../figures.mjs';
 import { pageAt, pager, setFilter, textFilter } from '../lists.mjs';
 import { button, choice, heading, moment, stateSign, table } from '../parts.mjs';
-import { mayForMany, seesInstances } from '../rights.mjs';
+import { mayForMany } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { askForMany } from './bulk.mjs';
@@ -148,13 +148,16 @@ function selectBox(console, item) {
     });
 }
 
+const selectAll = console =>
+    h('label', { class: 'select-all' }, h('span', null, t('select.page'), ' '), selectBox(console));
+
 function lasted(item, now) {
     return duration((item.endDate ? Date.parse(item.endDate) : now) - Date.parse(item.startDate));
 }
 
 const columns = (console, now) => [
     ...(actionsFor(console).length > 0
-        ? [{ title: selectBox(console), kind: 'narrow', cell: item => selectBox(console, item) }]
+        ? [{ title: selectAll(console), kind: 'narrow', cell: item => selectBox(console, item) }]
         : []),
     {
         title: t('column.state'),
@@ -190,6 +193,7 @@ function view(console) {
         table({
             title: t('page.instances'),
             items: instances.items,
+            isWide: true,
             key: item => item.processInstanceKey,
             empty: t('instances.none'),
             columns: columns(console, now),
@@ -198,9 +202,8 @@ function view(console) {
     ];
 }
 
-export const instancesPage = {
+export default {
     title: () => t('page.instances'),
-    isFor: seesInstances,
     load,
     view,
     pace: 600,

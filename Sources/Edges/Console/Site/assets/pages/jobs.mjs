@@ -7,7 +7,7 @@ import { count, duration, total } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import * as lists from '../lists.mjs';
 import { card, choice, columns, heading, moment, nothing, table } from '../parts.mjs';
-import { mayOnInstances, seesInstances } from '../rights.mjs';
+import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 
@@ -120,6 +120,7 @@ function view(console) {
         table({
             title: t('jobs.title'),
             items: data.jobs.items,
+            isWide: true,
             key: job => job.jobKey,
             empty: t('jobs.none'),
             columns: [
@@ -137,9 +138,8 @@ function view(console) {
     ];
 }
 
-export const jobsPage = {
+export default {
     title: () => t('page.jobs'),
-    isFor: seesInstances,
     load,
     view,
     every: 3_000,

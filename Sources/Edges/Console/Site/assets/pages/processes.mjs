@@ -4,7 +4,7 @@ import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { total } from '../figures.mjs';
 import { field, heading, table } from '../parts.mjs';
-import { may } from '../rights.mjs';
+import { may, usualTenant } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { running } from './selection.mjs';
@@ -26,7 +26,7 @@ async function load(reader) {
     return { items, instances, incidents };
 }
 
-const tenantOf = ({ local, about }) => local.tenant ?? about.caller.tenantIds[0];
+const tenantOf = console => console.local.tenant ?? usualTenant(console);
 
 const tenantChoice = console =>
     field(
@@ -135,9 +135,8 @@ function view(console) {
     ];
 }
 
-export const processesPage = {
+export default {
     title: () => t('page.processes'),
-    isFor: console => may(console, 'PROCESS_DEFINITION READ_PROCESS_DEFINITION'),
     load,
     view,
     every: 2_000,

@@ -28,7 +28,7 @@ export const pageTexts = {
     save: ['Save', 'Speichern'],
     edit: ['Edit', 'Ändern'],
     'search.label': ['Search instances', 'Instanzen suchen'],
-    'search.hint': ['Key, business id, name = value', 'Schlüssel, Vorgang, Name = Wert'],
+    'search.hint': ['A key, a business id, or variable = value', 'Schlüssel, Vorgang oder Variable = Wert'],
     'stale.as-of': ['As of {time}.', 'Stand {time}.'],
     'stale.never': ['No answer yet.', 'Noch keine Antwort.'],
     'stale.no-majority': [
@@ -92,7 +92,8 @@ export const pageTexts = {
     'cluster.id': ['Cluster id', 'Kennung des Clusters'],
     'cluster.version': ['Version', 'Version'],
     'cluster.level': ['Feature level', 'Funktionsstufe'],
-    'cluster.level-of': ['{level} of {supported}', '{level} von {supported}'],
+    'cluster.in-force': ['In force', 'In Kraft'],
+    'cluster.part-of': ['{part} of {whole}', '{part} von {whole}'],
     'cluster.held-back': ['Held back by nodes', 'Zurückgehalten von Knoten'],
     'quarantine.title': ['Quarantine', 'Quarantäne'],
     'quarantine.none': ['Nothing is kept from being executed.', 'Nichts wird von der Ausführung ferngehalten.'],
