@@ -44,9 +44,7 @@ package struct LogBuffer: Sendable {
         waiting[stream, default: []] += bytes[..<taken]
         guard taken < bytes.count else { return }
         surplus += bytes.count - taken
-        var tail = tails[stream] ?? []
-        tail += bytes[taken...].suffix(Self.tailBytes)
-        tails[stream] = Array(tail.suffix(Self.tailBytes))
+        tails[stream, default: []].append(bytes[taken...], keepingLast: Self.tailBytes)
     }
 
     /// Only the latest is kept.
@@ -87,7 +85,9 @@ package struct LogBuffer: Sendable {
             var piece = rest.prefix(Self.entryBytes)
             if piece.count < rest.count {
                 // Behind a line, or else before a character.
-                let end = piece.lastIndex(of: 10).map { $0 + 1 } ?? piece.suffix(4).lastIndex { $0 & 0xC0 != 0x80 }
+                let end =
+                    piece.lastIndex(of: 10).map { $0 + 1 }
+                    ?? piece[(piece.endIndex - 4)...].lastIndex { $0 & 0xC0 != 0x80 }
                 piece = piece[..<(end ?? piece.endIndex)]
             }
             rest = rest[piece.endIndex...]
@@ -102,4 +102,12 @@ package struct LogBuffer: Sendable {
     var batch: [Entry] { Array(unsent.prefix(Self.batchCount)) }
 
     mutating func forget(through sequence: Int) { unsent.removeAll { $0.sequence <= sequence } }
+}
+
+extension [UInt8] {
+    /// By copying memory: gigabytes come this way, and `suffix` may take them one byte at a time.
+    mutating func append(_ bytes: ArraySlice<UInt8>, keepingLast limit: Int) {
+        append(contentsOf: bytes)
+        if count > limit { self = Array(self[(count - limit)...]) }
+    }
 }

@@ -46,7 +46,7 @@ final class TextConverter {
                     : "Expected only characters that \(encoding) has, but got another"
             )
         }
-        held = Array(input.suffix(inputLeft))
+        held = Array(input[(input.count - inputLeft)...])
         output.removeLast(outputLeft)
         if isReading, !output.isEmpty, exchange(&isAtStart, with: false), output.starts(with: Self.byteOrderMark) {
             output.removeFirst(Self.byteOrderMark.count)

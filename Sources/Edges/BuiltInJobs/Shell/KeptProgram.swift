@@ -53,7 +53,7 @@ struct KeptProgram {
             if attempt.isStopped, !exchange(&isEnding, with: true) { Self.tell(keeper, 0) }
             poll(&watched, nfds_t(watched.count), 50)
             if watched[0].revents != 0 {
-                let piece = Array(unwritten.prefix(64 << 10))
+                let piece = Array(unwritten[..<min(unwritten.endIndex, unwritten.startIndex + 64 << 10)])
                 unwritten = unwritten.dropFirst(Self.transfer(&watched[0]) { write($0, piece, piece.count) } ?? 0)
             }
             for outlet in Outlet.allCases where watched[outlet.rawValue].revents != 0 { _ = drain(outlet) }

@@ -167,12 +167,13 @@ struct ShellJob {
             case .output:
                 attempt.write(bytes, to: .output)
                 isCut = isCut || output.count + bytes.count > limit
-                output += bytes.prefix(limit - output.count)
+                output += bytes[..<min(bytes.count, limit - output.count)]
             case .errors:
                 attempt.write(bytes, to: .errors)
-                errors = Array((errors + bytes.suffix(ShellJob.errorBytes)).suffix(ShellJob.errorBytes))
+                errors.append(bytes[...], keepingLast: ShellJob.errorBytes)
             case .progress:
-                let lines = (progress + bytes).suffix(1_024).split(separator: 10, omittingEmptySubsequences: false)
+                progress.append(bytes[...], keepingLast: 1_024)
+                let lines = progress.split(separator: 10, omittingEmptySubsequences: false)
                 progress = Array(lines.last ?? [])
                 if let line = lines.dropLast().last { attempt.progress(String(decoding: line, as: UTF8.self)) }
             }

@@ -147,6 +147,8 @@ struct JobWorker: Sendable {
             let policy: ReportPolicy
             do {
                 let response = try await self.connection.exchange(request)
+                // A job that is gone need not be given back.
+                if case .released = outcome, response.status == 404 { return nil }
                 policy = ReportPolicy.next(after: response, to: request, isUncertain: isUncertain)
             } catch let failure as ClientFailure {
                 policy = ReportPolicy.next(after: failure, isUncertain: isUncertain)
