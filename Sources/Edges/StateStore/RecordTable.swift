@@ -56,7 +56,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     let layout: RowLayout
     let changes: OpenChanges
     /// The table's bit in `OpenChanges.tables`.
-    let mark: UInt64
+    let mark: UInt128
     let sql: RecordSQL
     let byKey: Statement
     let writer: RecordWriter<Element>
@@ -111,7 +111,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         _ database: Database,
         _ layout: RowLayout,
         _ changes: OpenChanges,
-        mark: UInt64,
+        mark: UInt128,
         writer: Database
     ) throws {
         self.database = database

@@ -192,7 +192,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         _ changes: OpenChanges
     ) throws -> [any AnyRecordTable] {
         let layouts = try RowLayout.read(database, numbers: Schema.replicatedTables)
-        precondition(Schema.records.count <= 64, "Expected at most 64 tables, but got \(Schema.records.count)")
+        precondition(Schema.records.count <= 128, "Expected at most 128 tables, but got \(Schema.records.count)")
         func make<Element: Record>(_ type: Element.Type, _ place: Int) throws -> any AnyRecordTable {
             guard let layout = layouts[Element.table.name] else {
                 throw StateStoreError(.invalidRow, "Expected a table \(Element.table.name), but there is none")

@@ -7,7 +7,7 @@ final class OpenChanges {
     /// Where each open batch began, the oldest first.
     @exclusivity(unchecked) private(set) var begins: [UInt64] = []
     /// The tables that have noted rows, a bit for each.
-    @exclusivity(unchecked) var tables: UInt64 = 0
+    @exclusivity(unchecked) var tables: UInt128 = 0
     /// How much memory the rows take that SQLite does not have, or has otherwise; apart from those being saved.
     @exclusivity(unchecked) var bytes = 0
     /// The same of those.
