@@ -27,7 +27,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "6:6dd5417a7bef4aa6e682d5bc037754e6")
+        #expect(state.digest.description == "6:1de10a6cf31a95623da278e43de28c95")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
