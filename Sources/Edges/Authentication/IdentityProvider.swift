@@ -6,8 +6,8 @@ package import Logging
 import NIOCore
 import Synchronization
 
-/// Checks the tokens of an OpenID Connect provider (decision 116). Its keys are fetched when they are first needed, so a
-/// provider that is away does not keep a node from starting.
+/// Checks the tokens of an OpenID Connect provider (decision 116). Its keys are fetched when they are first needed, so
+/// a provider that is away does not keep a node from starting.
 package final class IdentityProvider: Sendable {
     package struct Settings: Sendable {
         package let issuer: String

@@ -44,7 +44,7 @@ extension FuzzTarget {
             concurrency: 2
             steps: [{id: d, job: x, with: {v: 'a${{ item }}'}, retry: {delay: 1s, neverOn: [A*]}, undo: [call: y]}]
             collect: d
-          - {if: n > 1, race: [{id: e, approval: {users: [u]}}, wait: {message: m, correlationKey: =n}], else: [fail: B]}
+          - {if: n>1, race: [{id: e, approval: {users: [u]}}, wait: {message: m, correlationKey: =n}], else: [fail: B]}
         outputs: {o: =c}
         timeout: 1h
         onError: {codes: [B], steps: [http: =error.message]}
