@@ -73,8 +73,7 @@ import Testing
         }
     }
 
-    @Test func `the work of a frozen runner is dead before another begins it, and its report is refused`() async throws
-    {
+    @Test func `the work of a frozen runner is dead before another begins it, and the log says why`() async throws {
         try await Self.with([]) { user in
             let (url, folder) = (user.server.url, user.server.folder)
             let frozen = try Self.runner(url, in: folder, "--lease", "6s")
@@ -89,7 +88,7 @@ import Testing
 
             #expect(result.text("output") == "alone", "\(result)")
             _ = try await eventually("the old attempt's last word", within: .seconds(60)) {
-                Files.text("\(folder)/runner.log")?.contains(/given up .*lease.*the server does not know/) == true
+                Files.text("\(folder)/runner.log")?.contains(/given up after .*: its lease/) == true
                     ? 1 : nil
             }
             #expect(try await user.client("logs", instance).contains("-- The attempt was stopped: its lease"))

@@ -22,7 +22,9 @@ struct AllowedCommands: Sendable {
         let candidates = (program.utf8.contains(UInt8(ascii: "/")) ? [program] : named).filter {
             allowsAll || allows($0)
         }
-        guard let path = candidates.first(where: { access($0, X_OK) == 0 }) ?? candidates.first else {
+        // What is allowed by name may only be missing. A bare name that no allowed folder has is not allowed.
+        let missing = candidates.first { allowsAll || $0 == program || entries.contains($0) }
+        guard let path = candidates.first(where: { access($0, X_OK) == 0 }) ?? missing else {
             throw JobFailure.notAllowed(
                 "Expected a program that this runner allows, but got \(quoted(program)); see --allow-command"
             )

@@ -143,7 +143,7 @@ struct LeasedWork: JobWork {
             switch (try? await self.connection.exchange(request))?.status ?? 0 {
             case 200..<300: attempt.extendLease(to: self.leaseEnd(askedAt: askedAt))
             // Nobody else will get it, so its program may take its time to clean up.
-            case 404: return Self.released("the job was canceled")
+            case 404: return Self.released("the job was canceled, or has ended")
             case 409:
                 attempt.endLease()
                 return Self.released("the job was handed out again, or its instance was suspended")
