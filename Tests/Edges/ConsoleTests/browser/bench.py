@@ -240,7 +240,7 @@ if __name__ == "__main__":
     every = [name for names in PARTS for name in names]
     parser.add_argument("--only", nargs="+", choices=every, default=every, help="leave out the other measurements")
     options = parser.parse_args()
-    sizes = (2, 10, 15, 0, 1) if options.quick else (6, 40, 100, 1_000_000, 8)
+    sizes = (2, 10, 15, 0, 1) if options.quick else (4, 20, 100, 1_000_000, 8)
     options.rounds, options.turns, options.samples, options.instances, options.hours = sizes
     # No child inherits the threads and pipes by which the browser is driven.
     multiprocessing.set_start_method("spawn")
