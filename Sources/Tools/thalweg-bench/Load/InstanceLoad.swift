@@ -170,7 +170,8 @@ final class InstanceLoad {
     /// Lets clients go on that a steady load has held back. In any other a completion does.
     private func resumeCreators() throws {
         guard self.settings.instancesPerSecond != nil else { return }
-        while self.mayCreate, let creator = self.idleCreators.popLast() { try self.next(creator) }
+        // In turns: the server closes a connection that is never used.
+        while self.mayCreate, !self.idleCreators.isEmpty { try self.next(self.idleCreators.removeFirst()) }
     }
 
     /// Sends what a client does next.
