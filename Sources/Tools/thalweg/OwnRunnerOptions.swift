@@ -93,11 +93,14 @@ struct OwnRunnerOptions: ParsableArguments {
         guard !lies(path, in: data) else {
             throw ValidationError("Expected the key outside of the data folder: a copy of that would have both.")
         }
-        var facts = stat()
-        guard stat(path, &facts) == 0, facts.st_size <= 4_096,
+        // Not `stat`: beside Foundation, a release build takes its fields for CoreFoundation's and refuses them.
+        let file = URL(filePath: path).resolvingSymlinksInPath().path
+        let facts = try? FileManager.default.attributesOfItem(atPath: file)
+        guard let size = (facts?[.size] as? NSNumber)?.intValue, size <= 4_096,
+            let mode = (facts?[.posixPermissions] as? NSNumber)?.intValue,
             let box = (try? String(contentsOfFile: path, encoding: .utf8)).flatMap(SecretBox.init(keys:))
         else { throw ValidationError("Expected a readable file with a key of 64 hexadecimal digits at '\(path)'.") }
-        guard facts.st_mode & 0o007 == 0 else {
+        guard mode & 0o007 == 0 else {
             throw ValidationError("Expected a key that others cannot read; run: chmod o= \(path)")
         }
         return box
