@@ -5,8 +5,10 @@ package import ProcessEngine
 /// each.
 package struct MergedSearch: Sendable {
     /// What each group is asked.
-    package let part: SearchRequest
+    package private(set) var part: SearchRequest
     private let request: SearchRequest
+    /// Rows to pass over before the page begins.
+    private var offset = 0
     private let order: SearchOrder
 
     /// - Throws: `SearchError` for a search that makes no sense, or a page that is too far from the beginning.
@@ -23,6 +25,7 @@ package struct MergedSearch: Sendable {
             }
             part.position = .offset(0)
             part.limit = offset + request.limit
+            self.offset = offset
         }
         self.request = request
         self.part = part
@@ -30,21 +33,30 @@ package struct MergedSearch: Sendable {
     }
 
     /// - Parameter pages: what the groups have answered.
-    package func page(of pages: [SearchPage]) -> SearchPage {
+    /// - Returns: nil if their answers were cut short before the page begins. Then `part` is what to ask them next.
+    package mutating func page(of pages: [SearchPage]) -> SearchPage? {
+        let isBackward = self.request.isBackward
         var rows = pages.flatMap(\.rows).map { (row: $0, entry: self.entry($0)) }
         rows.sort { self.order.precedes($0.entry, $1.entry) }
-        let shown =
-            switch self.request.position {
-            case .offset(let offset): rows.dropFirst(offset).prefix(self.request.limit)
-            case .after: rows.prefix(self.request.limit)
-            case .before: rows.suffix(self.request.limit)
-            }
+        if isBackward { rows.reverse() }
+        // Behind the place where one group's answer was cut short, rows of that group may be missing.
+        let ends = Set(pages.filter(\.isCutShort).compactMap { (isBackward ? $0.rows.first : $0.rows.last)?.values[0] })
+        let end = rows.firstIndex { ends.contains($0.row.values[0]) }
+        if let end, end < self.offset {
+            self.offset -= end + 1
+            self.part.position = .after(self.request.cursor(of: rows[end].row))
+            self.part.limit = self.offset + self.request.limit
+            return nil
+        }
+        let shown = rows.prefix(end.map { $0 + 1 } ?? rows.count).dropFirst(self.offset).prefix(self.request.limit)
         let total = pages.reduce(0) { $0 + $1.totalItems }
-        return SearchPage(
-            rows: shown.map(\.row),
+        var page = SearchPage(
+            rows: isBackward ? shown.reversed().map(\.row) : shown.map(\.row),
             totalItems: min(total, StateReader.countLimit),
             hasMoreTotalItems: total > StateReader.countLimit || pages.contains { $0.hasMoreTotalItems }
         )
+        page.isCutShort = end != nil && shown.count < self.request.limit
+        return page
     }
 
     private func entry(_ row: ViewRow) -> SearchEntry {

@@ -14,6 +14,8 @@ struct SearchQuery: Sendable {
     /// The rows are found last first.
     let isReversed: Bool
     let limit: Int
+    /// See `SearchRequest.byteLimit`.
+    let byteLimit: Int?
     /// Rows to pass over.
     let offset: Int
     /// The place after which the rows lie, in the order of this query.
@@ -32,6 +34,7 @@ struct SearchQuery: Sendable {
         self.table = ViewTable.of(request.view)
         self.aliases = self.table.aliases(level: 0)
         self.limit = request.limit
+        self.byteLimit = request.byteLimit
         self.concernsHistory = self.table.isInHistory && !request.filter.endsWithInstance(request.view)
         var isByValues = request.isOneOfSeveral
         if case .offset = request.position { isByValues = false }

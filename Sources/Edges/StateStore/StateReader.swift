@@ -18,8 +18,6 @@ final class StateReader: @unchecked Sendable {
     static let windowLimit = 10_000
     /// Rows are counted no further.
     static let countLimit = 10_000
-    /// Of the texts in one page.
-    static let pageByteLimit = 128 << 20
 
     /// What is searched of a partition in one go: its rows, or those that are packed.
     struct Source: Hashable {
@@ -140,17 +138,15 @@ final class StateReader: @unchecked Sendable {
     ) throws -> SearchPage {
         let sources = query.concernsHistory ? self.sources() : []
         let entries = try self.entries(query, sources, unsaved)
-        var rows = try self.rows(entries, query.table, sources, unsaved)
-        if query.isReversed { rows.reverse() }
+        let (rows, isCutShort) = try self.rows(entries, query, sources, unsaved)
         let total = try self.count(query, sources, unsaved, end: countEnd)
-        guard let total else {
-            return SearchPage(rows: rows, totalItems: query.offset + rows.count, hasMoreTotalItems: true)
-        }
-        return SearchPage(
-            rows: rows,
-            totalItems: min(total, Self.countLimit),
-            hasMoreTotalItems: total > Self.countLimit
+        var page = SearchPage(
+            rows: query.isReversed ? rows.reversed() : rows,
+            totalItems: total.map { min($0, Self.countLimit) } ?? query.offset + entries.count,
+            hasMoreTotalItems: total.map { $0 > Self.countLimit } ?? true
         )
+        page.isCutShort = isCutShort
+        return page
     }
 
     /// The entries of the page. What lies before it is passed in windows of bounded size.
@@ -249,42 +245,6 @@ final class StateReader: @unchecked Sendable {
             }
         }
         return merged
-    }
-
-    /// The rows of entries in their order, read one database after the other.
-    private func rows(
-        _ entries: [SearchEntry],
-        _ table: ViewTable,
-        _ sources: [Source],
-        _ unsaved: UnsavedSearch?
-    ) throws -> [ViewRow] {
-        var positions: [[Int]] = Array(repeating: [], count: sources.count + 1)
-        var rows: [ViewRow?] = Array(repeating: nil, count: entries.count)
-        for (position, entry) in entries.enumerated() {
-            if entry.source < 0 {
-                rows[position] = try unsaved?.row(entry, over: self.live)
-            } else {
-                positions[entry.source].append(position)
-            }
-        }
-        var bytes = 0
-        let read = { (database: SearchDatabase, positions: [Int]) in
-            let found = try database.rows(table, keys: positions.map { entries[$0].key }) { row in
-                for case .text(let text) in row.values { bytes += text.utf8.count }
-                guard bytes > Self.pageByteLimit else { return }
-                // A shorter page would be taken for the last one.
-                throw SearchError.invalid(
-                    "Expected a page of at most \(Self.pageByteLimit >> 20) MiB, but these \(entries.count) rows have "
-                        + "more; ask for fewer with 'page.limit'"
-                )
-            }
-            for (position, row) in zip(positions, found) { rows[position] = row }
-        }
-        try read(self.live, positions[0])
-        for (index, source) in sources.enumerated() where !positions[index + 1].isEmpty {
-            _ = try self.withSource(source) { try read($0, positions[index + 1]) }
-        }
-        return rows.compactMap { $0 }
     }
 
     /// Whether rows in memory lie over just what is saved here.

@@ -101,7 +101,9 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
 
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
         let script = self.queried(consistency)
-        self.state.withLock { $0.searches.append(request) }
+        var asked = request
+        asked.byteLimit = nil
+        self.state.withLock { $0.searches.append(asked) }
         if let error = script.queryError { throw error }
         if let rows = script.pages[request.view] {
             return SearchPage(rows: rows, totalItems: rows.count, hasMoreTotalItems: false)

@@ -39,13 +39,13 @@ private struct ManyWorlds {
     }
 
     func search(_ request: SearchRequest) throws -> SearchPage {
-        let merged = try MergedSearch(request)
-        return merged.page(of: try pools.map { try $0.search(merged.part) })
+        var merged = try MergedSearch(request)
+        for _ in 0...SearchQuery.rowLimit {
+            let part = merged.part
+            if let page = merged.page(of: try pools.map { try $0.search(part) }) { return page }
+        }
+        throw SearchError.timeLimit
     }
-}
-
-private func cursor(_ row: ViewRow, _ request: SearchRequest) -> [ViewValue] {
-    request.sort.map { row.values[$0.field] } + [row.values[0]]
 }
 
 @Suite struct MergedSearchTests {
@@ -89,20 +89,46 @@ private func cursor(_ row: ViewRow, _ request: SearchRequest) -> [ViewValue] {
                 let page = try groups.search(request)
                 forward += page.rows
                 guard page.rows.count == request.limit, let last = page.rows.last else { break }
-                request.position = .after(cursor(last, request))
+                request.position = .after(request.cursor(of: last))
             }
             var backward: [ViewRow] = []
-            if let last = expected.last { request.position = .before(cursor(last, request)) }
+            if let last = expected.last { request.position = .before(request.cursor(of: last)) }
             while !expected.isEmpty, backward.count <= expected.count {
                 let page = try groups.search(request)
                 backward = page.rows + backward
                 guard page.rows.count == request.limit, let first = page.rows.first else { break }
-                request.position = .before(cursor(first, request))
+                request.position = .before(request.cursor(of: first))
             }
 
             #expect(forward == expected, "\(request)")
             #expect(backward == expected.dropLast(), "\(request)")
         }
+    }
+
+    @Test(arguments: UInt64(21)...22)
+    func `a page that is cut short has the rows nearest to its position, and says so`(seed: UInt64) throws {
+        let groups = try ManyWorlds(seed: seed)
+        let oracle = SearchOracle(rows: groups.rows)
+        var generator = SplitMix64(seed: seed)
+        var cutCount = 0
+        for _ in 0..<120 {
+            var request = groups.request(&generator)
+            let all = oracle.all(request)
+            guard let place = all.indices.randomElement(using: &generator) else { continue }
+            let cursor = request.cursor(of: all[place])
+            request.position = [.offset(place + 1), .after(cursor), .before(cursor)][Int(generator.next() % 3)]
+            request.byteLimit = Int.random(in: 1...3_000, using: &generator)
+            let nearestFirst = request.isBackward ? all[..<place].reversed() : Array(all[(place + 1)...])
+            let expected = Array(nearestFirst.prefix(request.limit))
+
+            let page = try groups.search(request)
+
+            let rows = request.isBackward ? page.rows.reversed() : page.rows
+            #expect(expected.starts(with: rows) && rows.isEmpty == expected.isEmpty, "\(request)")
+            #expect(page.isCutShort == (rows.count < expected.count), "\(request)")
+            if page.isCutShort { cutCount += 1 }
+        }
+        #expect(cutCount >= 10)
     }
 
     @Test func `a page too far from the beginning is refused with what to do`() throws {

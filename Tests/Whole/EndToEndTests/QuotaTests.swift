@@ -114,18 +114,4 @@ import Testing
             for name in ["north", "south", "one-task", "secret-type"] { #expect(!metrics.contains(name)) }
         }
     }
-
-    @Test func `a page that would take too much memory is refused, and a shorter one is served`() async throws {
-        try await TestServer.with { server in
-            try await server.start()
-            try await server.deploy(Locations.example("one-task"))
-            let variables = #"{"a":"\#(String(repeating: "x", count: 3_000_000))"}"#
-            for _ in 0..<45 { _ = try await server.create("one-task", variables: variables) }
-
-            let refused = try await server.send(.post("/v2/variables/search", "{}"))
-
-            #expect(refused.status == 400 && refused.text.prefix(500).contains("at most 128 MiB"))
-            #expect(try await server.search("variables", "{}", limit: 2).count == 2)
-        }
-    }
 }

@@ -71,6 +71,7 @@ package enum GroupQuery: Hashable, Sendable {
         }
         result.page.totalItems = Int(try reader.int32())
         result.page.hasMoreTotalItems = try reader.bool()
+        result.page.isCutShort = try reader.bool()
         result.resource = try reader.optional { try $0.byteArray() }
         result.quarantines = try reader.list { try QuarantineRecord(from: &$0) }
         result.usage = TenantUsage(runningInstances: try reader.int64(), storedBytes: try reader.int64())
@@ -84,6 +85,7 @@ extension GroupQuery.Result {
         for row in page.rows { writer.write(values: row.values) }
         writer.write(page.totalItems)
         writer.write(page.hasMoreTotalItems)
+        writer.write(page.isCutShort)
         writer.write(resource) { $0.write($1) }
         writer.write(list: quarantines)
         writer.write(usage.runningInstances)
@@ -113,6 +115,7 @@ extension SearchRequest {
         }
         writer.write(limit)
         writer.write(isOneOfSeveral)
+        writer.write(byteLimit) { $0.write($1) }
     }
 
     fileprivate init(from reader: inout ByteReader, _ catalogue: Catalogue) throws {
@@ -127,6 +130,7 @@ extension SearchRequest {
         }
         limit = Int(try reader.int32())
         isOneOfSeveral = try reader.bool()
+        byteLimit = try reader.optional { Int(try $0.int32()) }
     }
 }
 

@@ -61,6 +61,9 @@ package struct SearchRequest: Hashable, Sendable {
     package var limit: Int
     /// Whether the row that the position names may be in another group, whose keys say nothing of when it came.
     package var isOneOfSeveral = false
+    /// With it, a page whose rows weigh more (`ViewRow.bytes`) is cut short: it has the rows nearest to the position,
+    /// and at least one.
+    package var byteLimit: Int?
 
     package init(
         view: View,
@@ -75,6 +78,22 @@ package struct SearchRequest: Hashable, Sendable {
         self.position = position
         self.limit = limit
     }
+
+    /// Whether the page ends at the position, so that its last row is the nearest.
+    package var isBackward: Bool { if case .before = position { true } else { false } }
+
+    /// The values by which a position names a row.
+    package func cursor(of row: ViewRow) -> [ViewValue] { sort.map { row.values[$0.field] } + [row.values[0]] }
+}
+
+extension ViewRow {
+    /// About how much the row takes, in memory or as text.
+    package var bytes: Int {
+        values.reduce(0) { sum, value in
+            guard case .text(let text) = value else { return sum + 32 }
+            return sum + 32 + text.utf8.count
+        }
+    }
 }
 
 /// A page of rows.
@@ -83,6 +102,8 @@ package struct SearchPage: Hashable, Sendable {
     /// Number of rows that pass the filter; a lower bound where `hasMoreTotalItems` is set.
     package var totalItems: Int
     package var hasMoreTotalItems: Bool
+    /// More rows belong to the page than the request's `byteLimit` allows.
+    package var isCutShort = false
 
     package init(rows: [ViewRow], totalItems: Int, hasMoreTotalItems: Bool) {
         self.rows = rows

@@ -16,20 +16,27 @@ package struct NodeQueries: QueryGateway {
         if let key = request.keeper {
             return try await placed.read(.search(request), in: keeper(of: key), consistency).page
         }
-        let merged: MergedSearch
+        var merged: MergedSearch
         do { merged = try MergedSearch(request) } catch let error as SearchError { throw error.asQueryError }
-        let pages = try await ask { runner -> SearchPage? in
+        while true {
+            let pages = try await pages(merged.part, consistency)
+            guard var page = merged.page(of: pages.compactMap { $0 }) else { continue }
+            if pages.contains(where: { $0 == nil }) { page.hasMoreTotalItems = true }
+            return page
+        }
+    }
+
+    /// What each group of instances finds; nil for one that is left out.
+    private func pages(_ part: SearchRequest, _ consistency: ReadConsistency) async throws -> [SearchPage?] {
+        try await ask { runner -> SearchPage? in
             do {
-                return try await placed.read(.search(merged.part), in: runner, consistency).page
+                return try await placed.read(.search(part), in: runner, consistency).page
             } catch let error as QueryError {
                 // Whoever asks for what there is gets it without a group that no node in reach has.
                 guard error.code == .unavailable, consistency == .stale, runner.isElsewhere else { throw error }
                 return nil
             }
         }
-        var page = merged.page(of: pages.compactMap { $0 })
-        if pages.contains(where: { $0 == nil }) { page.hasMoreTotalItems = true }
-        return page
     }
 
     package func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {

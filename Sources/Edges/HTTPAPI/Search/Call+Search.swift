@@ -33,9 +33,48 @@ extension Call {
     ) async throws -> Response {
         let schema = schema ?? SearchSchema.of(view)
         let form = view == .variable || view == .clusterVariable ? try self.variableForm() : .other
-        let request = try SearchTranslator.request(self.jsonBody(), schema: schema, within: within)
-        let page = try await self.queries { try await $0.search(request, consistency: $1) }
-        return try self.response(page, to: request, schema, form)
+        var request = try SearchTranslator.request(self.jsonBody(), schema: schema, within: within)
+        request.byteLimit = PartedPage.partBytes
+        let page = try await self.page(request)
+        guard page.isCutShort else { return try self.response(page, to: request, schema, form) }
+        return try await self.response(inPartsFrom: page, to: request, schema, form)
+    }
+
+    private func page(_ request: SearchRequest) async throws -> SearchPage {
+        try await self.queries { try await $0.search(request, consistency: $1) }
+    }
+
+    /// Answers with a page of which only one part is in memory at a time (decision 117).
+    private func response(
+        inPartsFrom first: consuming SearchPage,
+        to request: SearchRequest,
+        _ schema: SearchSchema,
+        _ form: RowWriter.Form
+    ) async throws -> Response {
+        var parts = PartedPage(request)
+        var body = SpooledBody(spool: self.backend.spool, room: self.backend.rooms.forAnswers(to: self.client.peer))
+        var page = consume first
+        while true {
+            let isFirst = body.isEmpty
+            var items = JSONWriter()
+            items.beginArray()
+            for row in parts.take(page) { RowWriter.write(row, schema, form, to: &items) }
+            var text = Array(items.bytes.dropFirst())
+            if !text.isEmpty {
+                if !isFirst { text.insert(UInt8(ascii: ","), at: request.isBackward ? text.count : 0) }
+                try await body.add(text, inFront: request.isBackward)
+            }
+            guard body.count <= PartedPage.pageBytes else { throw PartedPage.tooLarge }
+            guard let next = parts.next else { break }
+            page = try await self.page(next)
+        }
+        var rest = JSONWriter()
+        rest.beginObject()
+        rest.page(parts.ends, of: request)
+        rest.endObject()
+        try await body.add(Array(#"{"items":["#.utf8), inFront: true)
+        try await body.add(Array("],".utf8) + rest.bytes.dropFirst(), inFront: false)
+        return try Response(status: 200, contentType: "application/json", spooled: body).answering(self)
     }
 
     /// - Parameter more: writes further members of the answer.
@@ -66,13 +105,13 @@ extension Call {
         async throws
     {
         var request = SearchRequest(view: view, filter: filter, limit: pageSize)
+        request.byteLimit = PartedPage.partBytes
         var count = 0
         while true {
-            let current = request
-            let page = try await self.queries { try await $0.search(current, consistency: $1) }
+            let page = try await self.page(request)
             for row in page.rows { try body(row) }
             count += page.rows.count
-            guard page.rows.count == pageSize, let last = page.rows.last else { return }
+            guard page.rows.count == pageSize || page.isCutShort, let last = page.rows.last else { return }
             guard count < Self.rowLimit else {
                 throw Problem.invalid(
                     "Expected fewer than \(Self.rowLimit) rows to look through (\(view.noun)), but there are more"

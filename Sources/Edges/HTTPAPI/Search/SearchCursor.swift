@@ -16,7 +16,7 @@ enum SearchCursor {
     static func text(_ row: ViewRow, of request: SearchRequest) -> String {
         var bytes: [UInt8] = [Self.version]
         Self.append(Self.fingerprint(request), to: &bytes)
-        for field in request.sort.map(\.field) + [0] { Self.append(row.values[field], to: &bytes) }
+        for value in request.cursor(of: row) { Self.append(value, to: &bytes) }
         return Base64.encode(bytes)
     }
 

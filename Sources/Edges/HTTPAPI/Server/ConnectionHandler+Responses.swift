@@ -56,12 +56,14 @@ extension ConnectionHandler {
         let connection = isLast ? "close" : self.isOldVersion ? "keep-alive" : nil
         let head = response.head(date: self.date.text, connection: connection)
         context.write(Self.wrapOutboundOut(.head(head)), promise: nil)
+        if let body = response.spooled, self.wantsBody {
+            return self.send(OutgoingBody(body, on: context.eventLoop), isLast: isLast)
+        }
         if let body = response.body, self.wantsBody {
             guard body.readableBytes <= Spool.blockBytes else {
                 let spool = self.responder.backend.spool
-                self.outgoing = OutgoingBody(body, share: response.share, spool: spool, on: context.eventLoop)
-                self.phase = .sending
-                return self.sendPiece(isLast: isLast)
+                let outgoing = OutgoingBody(body, share: response.share, spool: spool, on: context.eventLoop)
+                return self.send(outgoing, isLast: isLast)
             }
             let written = response.share.map { share in
                 let promise = context.eventLoop.makePromise(of: Void.self)
@@ -71,6 +73,12 @@ extension ConnectionHandler {
             context.write(Self.wrapOutboundOut(.body(.byteBuffer(body))), promise: written)
         }
         self.endResponse(isLast: isLast, context)
+    }
+
+    private func send(_ body: OutgoingBody, isLast: Bool) {
+        self.outgoing = body
+        self.phase = .sending
+        self.sendPiece(isLast: isLast)
     }
 
     /// Writes the next piece of a large response, and so on whenever the client has taken one.

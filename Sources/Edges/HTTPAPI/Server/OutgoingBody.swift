@@ -10,7 +10,7 @@ final class OutgoingBody {
     /// What is left is here, or in `blocks`.
     private var bytes: ByteBuffer
     private var share: BodyRoom.Share?
-    private var blocks = CircularBuffer<Spool.Block>(initialCapacity: 0)
+    private var blocks = CircularBuffer<SpooledBody.Piece>(initialCapacity: 0)
     private var timer: Scheduled<Void>?
 
     init(_ bytes: ByteBuffer, share: BodyRoom.Share?, spool: Spool?, on loop: any EventLoop) {
@@ -21,11 +21,17 @@ final class OutgoingBody {
         self.timer = loop.assumeIsolated().scheduleTask(in: Self.patience) { [weak self] in self?.move(to: spool) }
     }
 
+    init(_ body: SpooledBody, on loop: any EventLoop) {
+        self.loop = loop
+        self.bytes = ByteBuffer()
+        self.blocks = CircularBuffer(body.pieces)
+    }
+
     deinit { self.timer?.cancel() }
 
     /// - Returns: nil behind the last piece.
     func nextPiece() -> EventLoopFuture<ByteBuffer>? {
-        if let block = self.blocks.popFirst() { return block.read() }
+        if let block = self.blocks.popFirst() { return block.read(on: self.loop) }
         let count = min(Spool.blockBytes, self.bytes.readableBytes)
         guard count > 0, let piece = self.bytes.readSlice(length: count) else { return nil }
         // A slice would keep all of the answer in memory while the client takes this piece.
@@ -38,7 +44,8 @@ final class OutgoingBody {
         spool.store(self.bytes, countedBy: self.share, on: self.loop).assumeIsolated().whenSuccess { [weak self] in
             guard let self, self.bytes.readableBytes > 0 else { return }
             // Pieces are as large as blocks.
-            self.blocks = CircularBuffer($0.dropFirst((self.bytes.readerIndex - start) / Spool.blockBytes))
+            let sent = (self.bytes.readerIndex - start) / Spool.blockBytes
+            self.blocks = CircularBuffer($0.dropFirst(sent).map(SpooledBody.Piece.spooled))
             (self.bytes, self.share) = (ByteBuffer(), nil)
         }
     }

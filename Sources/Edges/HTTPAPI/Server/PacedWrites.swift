@@ -1,7 +1,8 @@
 import NIOCore
 
 /// Hands large answers to TLS piece by piece, as the client takes them. TLS would encrypt a whole answer at once, and
-/// keep a buffer of that size for as long as the connection lives.
+/// keep a buffer of that size for as long as the connection lives. Small writes go together, since each would be a
+/// record of its own, to be encrypted and decrypted by itself.
 final class PacedWrites: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
@@ -11,20 +12,27 @@ final class PacedWrites: ChannelDuplexHandler {
 
     /// Once it is flushed, it holds something only while the channel is not writable.
     private var waiting = CircularBuffer<(bytes: ByteBuffer, promise: EventLoopPromise<Void>?)>(initialCapacity: 0)
-    private var unflushedBytes = 0
+    /// What was written since the last flush, and comes before all that waits.
+    private var gathered: (bytes: ByteBuffer, promise: EventLoopPromise<Void>?)?
     private var isPassingOn = false
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         let bytes = Self.unwrapOutboundIn(data)
-        guard self.waiting.isEmpty, self.unflushedBytes + bytes.readableBytes <= Self.pieceBytes else {
+        let count = (self.gathered?.bytes.readableBytes ?? 0) + bytes.readableBytes
+        guard self.waiting.isEmpty, count <= Self.pieceBytes else {
+            self.handOver(context)
             return self.waiting.append((bytes, promise))
         }
-        self.unflushedBytes += bytes.readableBytes
-        context.write(data, promise: promise)
+        guard self.gathered != nil else {
+            self.gathered = (bytes, promise)
+            return
+        }
+        self.gathered?.bytes.writeImmutableBuffer(bytes)
+        self.gathered?.promise.setOrCascade(to: promise)
     }
 
     func flush(context: ChannelHandlerContext) {
-        self.unflushedBytes = 0
+        self.handOver(context)
         context.flush()
         self.passOn(context)
     }
@@ -35,7 +43,18 @@ final class PacedWrites: ChannelDuplexHandler {
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
+        self.gathered.take()?.promise?.fail(ChannelError.ioOnClosedChannel)
         while let next = self.waiting.popFirst() { next.promise?.fail(ChannelError.ioOnClosedChannel) }
+    }
+
+    func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+        self.handOver(context)
+        context.close(mode: mode, promise: promise)
+    }
+
+    private func handOver(_ context: ChannelHandlerContext) {
+        guard let (bytes, promise) = self.gathered.take() else { return }
+        context.write(Self.wrapOutboundOut(bytes), promise: promise)
     }
 
     private func passOn(_ context: ChannelHandlerContext) {

@@ -9,6 +9,8 @@ struct Response: Sendable {
     /// Further header fields. Names and values are our own: nothing a client sent may stand here.
     var fields: [(name: String, value: String)] = []
     var body: ByteBuffer?
+    /// In place of a body: one that is too large to be in memory.
+    var spooled: SpooledBody?
     /// In place of a body: writes one piece by piece, until it returns or its task is cancelled.
     var feed: (@Sendable (_ write: @Sendable (String) -> Void) async -> Void)?
     /// Keeps the room of a large body until it is written.
@@ -33,7 +35,7 @@ struct Response: Sendable {
             if !contentType.hasSuffix("json") { addUnlessSet("Content-Security-Policy", "default-src 'none'; sandbox") }
         }
         if self.status != 204, self.feed == nil {
-            headers.add(name: "Content-Length", value: "\(self.body?.readableBytes ?? 0)")
+            headers.add(name: "Content-Length", value: "\(self.body?.readableBytes ?? self.spooled?.count ?? 0)")
         }
         headers.add(name: "Date", value: date)
         headers.add(name: "Server", value: "Thalweg")

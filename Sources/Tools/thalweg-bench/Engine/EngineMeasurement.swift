@@ -21,9 +21,7 @@ enum EnginePart: String, CaseIterable {
 /// What the engine alone can do: no server, no log, one thread.
 struct EngineMeasurement {
     /// How long one input may take: others wait meanwhile.
-    private static let longestMilliseconds = 50.0
-    /// How much more an item of a long loop may cost than one of a short loop.
-    private static let growthPercent = 10.0
+    static let longestMilliseconds = 50.0
 
     /// Instances in the measurements that make many.
     let instances: Int
@@ -136,15 +134,7 @@ struct EngineMeasurement {
             report.add(measurement)
             self.add(work, "engine.loop.\(kind).\(count).longest", "longest input of it", &report)
         }
-        guard let first = costs.first, let last = costs.last, costs.count > 1 else { return }
-        var growth = Measurement(
-            id: "engine.loop.\(kind).growth",
-            title: "an item of the longest loop against one of the shortest",
-            value: (last / first - 1) * 100,
-            unit: .percent
-        )
-        growth.aim = Aim(direction: .atMost, limit: Self.growthPercent)
-        report.add(growth)
+        LoopKind.addGrowth(of: costs, id: "engine.loop.\(kind).growth", to: &report)
     }
 
     // MARK: Changes
@@ -242,5 +232,23 @@ struct EngineMeasurement {
         var longest = Measurement(id: id, title: title, value: Double(work.longest) / 1e6, unit: .milliseconds)
         longest.aim = Aim(direction: .atMost, limit: Self.longestMilliseconds)
         report.add(longest)
+    }
+}
+
+extension LoopKind {
+    /// How much more an item of a long loop may cost than one of a short loop.
+    private static let growthPercent = 10.0
+
+    /// - Parameter costs: of an item, by rising length of the loop.
+    static func addGrowth(of costs: [Double], id: String, to report: inout Report) {
+        guard let first = costs.first, let last = costs.last, costs.count > 1 else { return }
+        var growth = Measurement(
+            id: id,
+            title: "an item of the longest loop against one of the shortest",
+            value: (last / first - 1) * 100,
+            unit: .percent
+        )
+        growth.aim = Aim(direction: .atMost, limit: Self.growthPercent)
+        report.add(growth)
     }
 }

@@ -1,0 +1,117 @@
+import ProcessKit
+
+/// Runs loops of one length on a server, one after the other, with workers, and with somebody else who sends a command
+/// now and then.
+final class LoopLoad {
+    private static let (starter, other) = (0, 1)
+    private static let workers = 2..<18
+    private static let otherPause = UInt64.nanoseconds(seconds: 0.02)
+    /// Longer than a server waits before it saves its state: what a loop leaves to do later counts too.
+    private static let quietSeconds = 6.0
+
+    private let kind: LoopKind
+    private let length: Int
+    private let rounds: Int
+    private let server: ServerProcess
+    private let pool: ClientPool
+    private let start: [UInt8]
+    private let activation: [UInt8]
+    private let command: [UInt8]
+    private var jobs: [[Int64]] = Array(repeating: [], count: LoopLoad.workers.upperBound)
+    private var (endedLoops, completedJobs) = (0, 0)
+    /// Nil while the other client waits for its answer.
+    private var otherDue: UInt64? = 0
+    private var otherTimes = LatencyHistogram()
+
+    init(_ kind: LoopKind, length: Int, rounds: Int, server: ServerProcess) throws {
+        (self.kind, self.length, self.rounds, self.server) = (kind, length, rounds, server)
+        self.pool = try ClientPool(port: server.port, count: Self.workers.upperBound)
+        let (requests, items) = (self.pool.requests, (0..<length).map { "\($0)" }.joined(separator: ","))
+        self.start = requests.post(
+            "/v2/process-instances",
+            #"{"processDefinitionId":"\#(kind)","variables":{"items":[\#(items)]},"#
+                + #""awaitCompletion":true,"fetchVariables":["none"],"requestTimeout":3600000}"#
+        )
+        self.activation = requests.post(
+            "/v2/jobs/activation",
+            #"{"type":"work","timeout":60000,"maxJobsToActivate":32,"fetchVariable":["item"],"requestTimeout":5000}"#
+        )
+        self.command = requests.post("/v2/process-instances", #"{"processDefinitionId":"listen"}"#)
+        let client = try SequentialClient(port: server.port)
+        _ = try client.json(requests.deployment(fileName: "loops.bpmn", model: Array(EngineModels.file.utf8)))
+    }
+
+    /// - Returns: processor time of all threads of the server for one item, in microseconds.
+    func run(_ report: inout Report) throws -> Double {
+        let facts = ProcessFacts(processID: self.server.processID)
+        let (before, begin) = (facts.processorSeconds, monotonicNanoseconds())
+        var watch = LoadWatch(start: begin)
+        try self.pool.send(self.start, on: Self.starter)
+        if self.kind.hasJobs { for worker in Self.workers { try self.pool.send(self.activation, on: worker) } }
+        while self.endedLoops < self.rounds {
+            try self.poll()
+            // A loop without jobs tells nothing before its end.
+            let progress = self.kind.hasJobs ? self.completedJobs : Int(facts.processorSeconds)
+            try watch.check(finishedRequests: progress, "\(self.endedLoops) of \(self.rounds) loops ended")
+        }
+        let seconds = (monotonicNanoseconds() - begin).seconds
+        try self.waitUntilQuiet(facts)
+        self.pool.finish()
+        let items = Double(self.length * self.rounds)
+        guard self.completedJobs == (self.kind.hasJobs ? Int(items) : 0) else {
+            throw BenchError("Expected one job for each item, but \(self.completedJobs) were completed")
+        }
+
+        let (id, cost) = ("loops.\(self.kind).\(self.length)", (facts.processorSeconds - before) * 1e6 / items)
+        let title = "an item of a loop of \(self.length) \(self.kind.title)"
+        var item = Measurement(id: id, title: title, value: cost, unit: .microseconds)
+        item.add("items", items / seconds, .perSecond)
+        item.add("others", self.otherTimes)
+        report.add(item)
+        let longest = Double(self.otherTimes.max) / 1e6
+        var wait = Measurement(
+            id: id + ".longest",
+            title: "longest wait of others",
+            value: longest,
+            unit: .milliseconds
+        )
+        wait.aim = Aim(direction: .atMost, limit: EngineMeasurement.longestMilliseconds)
+        report.add(wait)
+        return cost
+    }
+
+    /// Goes on until the server has had nothing to do for a while, a minute at most.
+    private func waitUntilQuiet(_ facts: ProcessFacts) throws {
+        for second in 1...60 {
+            let (before, end) = (facts.processorSeconds, monotonicNanoseconds() + .nanoseconds(seconds: 1))
+            while monotonicNanoseconds() < end { try self.poll() }
+            if Double(second) >= Self.quietSeconds, facts.processorSeconds - before < 0.1 { return }
+        }
+        throw BenchError("Expected the server to come to rest after its loops, but it is still busy")
+    }
+
+    private func poll() throws {
+        if let due = self.otherDue, due <= monotonicNanoseconds() {
+            self.otherDue = nil
+            try self.pool.send(self.command, on: Self.other)
+        }
+        try self.pool.poll(milliseconds: 5) { answer in
+            guard answer.status / 100 == 2 else { throw LoadWatch.unexpected(answer, "success") }
+            switch answer.client {
+            case Self.starter:
+                self.endedLoops += 1
+                if self.endedLoops < self.rounds { try self.pool.send(self.start, on: Self.starter) }
+            case Self.other:
+                self.otherTimes.record(answer.nanoseconds)
+                self.otherDue = answer.time + Self.otherPause
+            case let worker:
+                if answer.status == 204 { self.completedJobs += 1 }
+                ByteSearch.integers(after: "\"jobKey\":\"", in: answer.body) { self.jobs[worker].insert($0, at: 0) }
+                let next = self.jobs[worker].popLast().map {
+                    self.pool.requests.post("/v2/jobs/\($0)/completion", "{}")
+                }
+                try self.pool.send(next ?? self.activation, on: worker)
+            }
+        }
+    }
+}
