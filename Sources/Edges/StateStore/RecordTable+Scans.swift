@@ -141,6 +141,7 @@ extension RecordTable {
         in position: Int,
         _ take: (Element) throws -> Bool
     ) throws {
+        stretches.countScan()
         if try visitStretch(scan, range, in: position, take) { return }
         let request = ScanRequest(scan, ScanShape(scan))
         if let known = knownScans[request], known.isEnough(for: scan.limit, besides: isHere) {

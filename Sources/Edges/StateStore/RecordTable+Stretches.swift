@@ -25,6 +25,35 @@ struct RowStretch<Element: Record> {
     }
 }
 
+/// The stretches that were read last: each worker of a long loop is at a place of its own.
+struct RowStretches<Element: Record> {
+    private static var most: Int { 64 }
+    /// To read a stretch takes as long as about so many scans.
+    private static var price: Int { 8 }
+
+    /// The newest last.
+    private var known: [RowStretch<Element>] = []
+    /// Scans that pay for the next stretches. Those who jump about would otherwise have one read for each of theirs.
+    private var credit = Self.most * Self.price
+
+    var isAffordable: Bool { credit >= Self.price }
+
+    /// Notes a scan that a stretch could answer.
+    mutating func countScan() { credit = min(credit + 1, Self.most * Self.price) }
+
+    func covering(_ range: ClosedRange<IndexKey>, in index: Int) -> RowStretch<Element>? {
+        known.lastIndex { $0.index == index && $0.covers(range) }.map { known[$0] }
+    }
+
+    mutating func add(_ stretch: RowStretch<Element>) {
+        credit -= Self.price
+        if known.count == Self.most { known.removeFirst() }
+        known.append(stretch)
+    }
+
+    mutating func forget() { if !known.isEmpty { known.removeAll() } }
+}
+
 /// Whoever asks for the rows of one scope after the other, as those who work on a long loop do, gets those of many with
 /// one statement.
 extension RecordTable {
@@ -41,7 +70,7 @@ extension RecordTable {
         in position: Int,
         _ take: (Element) throws -> Bool
     ) throws -> Bool {
-        guard let stretch, stretch.index == position, scan.canUseStretches, stretch.covers(range) else { return false }
+        guard scan.canUseStretches, let stretch = stretches.covering(range, in: position) else { return false }
         var next = stretch.position(of: range.lowerBound)
         while next < stretch.rows.count, stretch.rows[next].key <= range.upperBound {
             let row = stretch.rows[next].row
@@ -60,7 +89,9 @@ extension RecordTable {
         else { return }
         let former = lastScope
         lastScope = (position, instance, scope)
-        guard let former, former.index == position, former.instance == instance, former.scope < scope else { return }
+        guard let former, former.index == position, former.instance == instance, former.scope < scope,
+            stretches.isAffordable
+        else { return }
         let whole = Scan<Element>(index: scan.index, prefix: [.integer(instance)])
         let near = Scan<Element>(index: scan.index, prefix: [.integer(instance), .integer(scope)])
         guard let begin = order.range(of: near, followsPrefix: [])?.lowerBound,
@@ -83,7 +114,7 @@ extension RecordTable {
             return rows.count < Self.rowsOfStretch && bytes < Self.bytesOfStretch
         }
         guard let last = isComplete ? end : rows.last?.key else { return }
-        stretch = RowStretch(index: position, range: begin...last, rows: rows)
+        stretches.add(RowStretch(index: position, range: begin...last, rows: rows))
     }
 }
 

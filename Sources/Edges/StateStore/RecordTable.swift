@@ -91,7 +91,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// Reads a row and those behind it.
     @exclusivity(unchecked) var following: Statement?
     /// Rows that stand side by side in an index, read together.
-    @exclusivity(unchecked) var stretch: RowStretch<Element>?
+    @exclusivity(unchecked) var stretches = RowStretches<Element>()
     /// Where the last scan of an instance's rows began that SQLite had to answer.
     @exclusivity(unchecked) var lastScope: (index: Int, instance: Int64, scope: Int64)?
     /// The ids of SQLite's rows, and perhaps some more, for a table whose rows have no row id; nil if they are too many
@@ -350,7 +350,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// What SQLite has said may be wrong.
     private func forgetAnswers() {
         absent = nil
-        stretch = nil
+        stretches.forget()
         if !knownScans.isEmpty { knownScans.removeAll(keepingCapacity: true) }
         if !passedRows.isEmpty { passedRows.removeAll(keepingCapacity: true) }
     }

@@ -364,7 +364,13 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
 
     /// Rows that went with instances are no longer there.
     private func forgetMovedRows() {
-        for row in tracker.takeMovedRows() {
+        let moved = tracker.takeMovedRows()
+        // To forget very many one by one keeps everybody waiting, and leaves little in the caches.
+        guard moved.count < 10_000 else {
+            for table in tables { table.forget(rowID: nil) }
+            return
+        }
+        for row in moved {
             if let place = places[Int(row.table)] { tables[place].forget(rowID: row.key) }
         }
     }

@@ -35,6 +35,32 @@ import Testing
         }
     }
 
+    @Test(arguments: [1, 16, 200])
+    func `workers at different places of a saved loop each find their own variables`(workers: Int) throws {
+        let (state, items) = (try SQLiteState.inMemory(), 3_200)
+        let variables = state.rows(VariableRecord.self)
+        func variable(_ item: Int, _ value: Int) -> VariableRecord {
+            var row = Sample.variable(Int64(2 * item + 11), instance: 1, name: "item", value: "\(value)")
+            row.scopeKey = Sample.key(Int64(2 * item + 10))
+            return row
+        }
+        try state.begin()
+        for item in 0..<items { try variables.insert(variable(item, 0)) }
+        try state.commit(StatePosition(appliedIndex: 1))
+
+        for round in 1...2 {
+            try state.begin()
+            for step in 0..<items {
+                let item = step % workers * (items / workers) + step / workers
+                let expected = variable(item, round - 1)
+                let found = try state.variable("item", scope: expected.scopeKey, processInstance: Sample.key(1))
+                try #require(found == expected)
+                try #require(try variables.update(expected.key) { $0.value = variable(item, round).value })
+            }
+            try state.commit(StatePosition(appliedIndex: LogIndex(UInt64(1 + round))))
+        }
+    }
+
     @Test func `many changes of a row are taken back as one`() throws {
         let state = try SQLiteState.inMemory()
         let jobs = state.rows(JobRecord.self)
