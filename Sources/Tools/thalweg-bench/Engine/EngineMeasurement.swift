@@ -134,7 +134,7 @@ struct EngineMeasurement {
             report.add(measurement)
             self.add(work, "engine.loop.\(kind).\(count).longest", "longest input of it", &report)
         }
-        LoopKind.addGrowth(of: costs, id: "engine.loop.\(kind).growth", to: &report)
+        LoopKind.addGrowth(of: [costs], id: "engine.loop.\(kind).growth", to: &report)
     }
 
     // MARK: Changes
@@ -239,13 +239,13 @@ extension LoopKind {
     /// How much more an item of a long loop may cost than one of a short loop.
     private static let growthPercent = 10.0
 
-    /// - Parameter costs: of an item, by rising length of the loop.
-    static func addGrowth(of costs: [Double], id: String, to report: inout Report) {
-        guard let first = costs.first, let last = costs.last, costs.count > 1 else { return }
+    /// - Parameter turns: each has the costs of an item, by rising length of the loop.
+    static func addGrowth(of turns: [[Double]], id: String, to report: inout Report) {
+        guard turns.allSatisfy({ $0.count > 1 }) else { return }
         var growth = Measurement(
             id: id,
             title: "an item of the longest loop against one of the shortest",
-            value: (last / first - 1) * 100,
+            medianOf: turns.map { ($0[$0.count - 1] / $0[0] - 1) * 100 },
             unit: .percent
         )
         growth.aim = Aim(direction: .atMost, limit: Self.growthPercent)

@@ -3,6 +3,15 @@ import ProcessKit
 /// Runs loops of one length on a server, one after the other, with workers, and with somebody else who sends a command
 /// now and then.
 final class LoopLoad {
+    struct Result {
+        /// Processor time of all threads of the server for one item, in microseconds.
+        var cost: Double
+        /// Items a second.
+        var rate: Double
+        /// How long the other client waited.
+        var others: LatencyHistogram
+    }
+
     private static let (starter, other) = (0, 1)
     private static let workers = 2..<18
     private static let otherPause = UInt64.nanoseconds(seconds: 0.02)
@@ -41,8 +50,7 @@ final class LoopLoad {
         _ = try client.json(requests.deployment(fileName: "loops.bpmn", model: Array(EngineModels.file.utf8)))
     }
 
-    /// - Returns: processor time of all threads of the server for one item, in microseconds.
-    func run(_ report: inout Report) throws -> Double {
+    func run() throws -> Result {
         let facts = ProcessFacts(processID: self.server.processID)
         let (before, begin) = (facts.processorSeconds, monotonicNanoseconds())
         var watch = LoadWatch(start: begin)
@@ -61,23 +69,8 @@ final class LoopLoad {
         guard self.completedJobs == (self.kind.hasJobs ? Int(items) : 0) else {
             throw BenchError("Expected one job for each item, but \(self.completedJobs) were completed")
         }
-
-        let (id, cost) = ("loops.\(self.kind).\(self.length)", (facts.processorSeconds - before) * 1e6 / items)
-        let title = "an item of a loop of \(self.length) \(self.kind.title)"
-        var item = Measurement(id: id, title: title, value: cost, unit: .microseconds)
-        item.add("items", items / seconds, .perSecond)
-        item.add("others", self.otherTimes)
-        report.add(item)
-        let longest = Double(self.otherTimes.max) / 1e6
-        var wait = Measurement(
-            id: id + ".longest",
-            title: "longest wait of others",
-            value: longest,
-            unit: .milliseconds
-        )
-        wait.aim = Aim(direction: .atMost, limit: EngineMeasurement.longestMilliseconds)
-        report.add(wait)
-        return cost
+        let cost = (facts.processorSeconds - before) * 1e6 / items
+        return Result(cost: cost, rate: items / seconds, others: self.otherTimes)
     }
 
     /// Goes on until the server has had nothing to do for a while, a minute at most.
