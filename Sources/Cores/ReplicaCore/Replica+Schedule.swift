@@ -29,9 +29,8 @@ extension Replica {
             return
         }
         // What is due but suspended is looked at again in a second; anything that is committed before that asks anew.
-        let restEnd = budget.nextRestEnd(now: now)
-        nextDue =
-            try machine.nextDueTime(state).map { .at($0 > now ? $0 : min(now + 1_000, restEnd ?? .max)) } ?? .never
+        let restEnd = min(budget.nextRestEnd(now: now) ?? .max, nextTurnAhead > now ? nextTurnAhead : .max)
+        nextDue = try machine.nextDueTime(state).map { .at($0 > now ? $0 : min(now + 1_000, restEnd)) } ?? .never
     }
 
     private static var continuationPage: Int { 256 }
@@ -44,6 +43,7 @@ extension Replica {
         let start = continuationCursor
         var hasWrapped = start == Key(0)
         var payers: Set<Payer> = []
+        let isTurnOfThoseAhead = now >= nextTurnAhead
         for _ in 0..<Self.continuationPages {
             let page = try machine.continuations(state, after: continuationCursor, limit: Self.continuationPage)
             for place in page {
@@ -52,6 +52,10 @@ extension Replica {
                 guard !payers.contains(place.payer), !suspended.contains(place.command),
                     try restEnd(place.payer, now: now) == nil
                 else { continue }
+                if try machine.isAhead(place, in: state) {
+                    guard isTurnOfThoseAhead else { continue }
+                    nextTurnAhead = now + limits.aheadMilliseconds
+                }
                 payers.insert(place.payer)
                 queue.appendContinuation(place.command)
                 if payers.count == Self.continuationsPerLook { return }

@@ -41,6 +41,8 @@ package final class Replica {
     var budget: WorkBudget
     /// Where the last look at continuations ended: each comes in its turn.
     var continuationCursor = Key(0)
+    /// When those that are ahead of their work have their next turn.
+    var nextTurnAhead: GroupTime = 0
     /// When something is due; nil when it must be asked again.
     var nextDue: NextDue = .unknown
     /// The time given with the last inputs.

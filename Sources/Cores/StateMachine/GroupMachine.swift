@@ -196,6 +196,11 @@ package final class GroupMachine {
         try runtimes.flatMap { try $0.outgoing(state, group: group, limit: limit) }
     }
 
+    /// Whether a chain makes work faster than others take it.
+    package func isAhead(_ continuation: Continuation, in state: any GroupState) throws -> Bool {
+        try runtimes.contains { try $0.isAhead(continuation, in: state) }
+    }
+
     /// Whether all that is still to be done for a payer ends it.
     package func isEnding(_ payer: Payer, in state: any GroupState) throws -> Bool {
         try runtimes.contains { try $0.isEnding(payer, in: state) }

@@ -93,6 +93,8 @@ package protocol ModuleRuntime: AnyObject {
 
     // MARK: Budgets
 
+    /// Whether a chain makes work faster than others take it. It then goes on slowly; what it does stays the same.
+    func isAhead(_ continuation: Continuation, in state: any GroupState) throws -> Bool
     /// Whether all that is still to be done for a payer ends it: then no budget holds it back.
     func isEnding(_ payer: Payer, in state: any GroupState) throws -> Bool
     /// What stops a payer that has used up its whole budget; nil for one that cannot be stopped, or is.
@@ -144,6 +146,7 @@ extension ModuleRuntime {
         limit: Int
     ) throws -> [(command: InternalCommand, to: GroupID)] { [] }
 
+    package func isAhead(_ continuation: Continuation, in state: any GroupState) throws -> Bool { false }
     package func isEnding(_ payer: Payer, in state: any GroupState) throws -> Bool { false }
     package func stop(_ payer: Payer, after units: Int64, in state: any GroupState) throws -> InternalCommand? { nil }
     package func knows(_ kind: ExecutionMark.Kind) -> Bool { false }

@@ -164,6 +164,9 @@ final class DefinitionCache {
 
     func mark() { hasNewSinceMark = false }
 
+    /// The process, if it is compiled already.
+    func known(_ key: Key) -> CompiledProcess? { processes[key] }
+
     func process(
         _ key: Key,
         state: any GroupState,

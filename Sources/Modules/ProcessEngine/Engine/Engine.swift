@@ -1,3 +1,4 @@
+import BPMNModel
 package import Identifiers
 import Records
 
@@ -49,6 +50,18 @@ package final class Engine: ModuleRuntime {
     package func continuations(_ state: any GroupState, after key: Key, limit: Int) throws -> [Continuation] {
         try schedule(of: state).continuations(after: key, limit: limit)
             .map { Continuation(key: $0.key, payer: .tree($0.payerKey), command: .continueSteps($0.key)) }
+    }
+
+    /// A parallel loop of jobs is, once workers have begun to complete them and many are open.
+    package func isAhead(_ continuation: Continuation, in state: any GroupState) throws -> Bool {
+        guard let steps = try state.continuation(continuation.key)?.steps, steps.count == 1,
+            case .resume(LoopBehavior.number, let key) = steps[0], let body = try state.elementInstance(key),
+            body.state == .activated, body.activeChildren >= environment.limits.loopLead,
+            try state.loop(key)?.completed ?? 0 > 0,
+            let instance = try state.processInstance(body.processInstanceKey),
+            let process = definitions.known(instance.definitionKey)
+        else { return false }
+        return (try? process.place(of: body.elementID)).map { process.model.elements[$0].job != nil } ?? false
     }
 
     package func outgoing(

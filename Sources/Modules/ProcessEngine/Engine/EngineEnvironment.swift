@@ -27,6 +27,8 @@ package struct EngineLimits: Hashable, Sendable {
     package var loopInstances: Int32 = 1_000_000
     /// Bytes of the items of a loop, and of its results. An entry of the log has 4 MiB.
     package var loopBytes = 3 << 20
+    /// Open jobs with which a parallel loop is far enough ahead of its workers (decision 105).
+    package var loopLead: Int32 = 2_000
     /// Rows of a loop that one step takes away.
     package var loopRowsPerStep = 1_000
     /// Element instances that an instance may have to be changed as a whole.

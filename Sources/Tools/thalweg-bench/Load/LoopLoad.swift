@@ -15,8 +15,8 @@ final class LoopLoad {
     private static let (starter, other) = (0, 1)
     private static let workers = 2..<18
     private static let otherPause = UInt64.nanoseconds(seconds: 0.02)
-    /// Longer than a server waits before it saves its state: what a loop leaves to do later counts too.
-    private static let quietSeconds = 6.0
+    /// What a loop leaves to do later counts too: one save sends it to the history, and the next one removes it.
+    private static let quietSeconds = 12.0
 
     private let kind: LoopKind
     private let length: Int
