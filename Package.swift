@@ -147,6 +147,12 @@ let package = Package(
             swiftSettings: settings
         ),
         .target(
+            name: "Objects",
+            dependencies: ["Hashing", "Identifiers", "JSON", "Records", "StateMachine"],
+            path: "Sources/Modules/Objects",
+            swiftSettings: settings
+        ),
+        .target(
             name: "Health",
             dependencies: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"],
             path: "Sources/Cores/Health",
@@ -156,7 +162,7 @@ let package = Package(
             name: "InstalledModules",
             dependencies: [
                 "Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Runners", "Schedules",
-                "StateMachine",
+                "StateMachine", "Objects",
             ],
             path: "Sources/Modules/InstalledModules",
             swiftSettings: optimised
@@ -297,14 +303,16 @@ let package = Package(
         ),
         .target(
             name: "Gateway",
-            dependencies: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Outcomes", "ProcessEngine"],
+            dependencies: [
+                "Alarms", "Comparison", "Health", "Identifiers", "Identity", "Objects", "Outcomes", "ProcessEngine",
+            ],
             path: "Sources/Cores/Gateway",
             swiftSettings: settings
         ),
         .target(
             name: "HTTPAPI",
             dependencies: [
-                "BPMNModel", "BPMNParsing", "Bundles",
+                "BPMNModel", "BPMNParsing", "Bundles", "Hashing", "Objects",
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
                 "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners", "Schedules",
                 hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
@@ -350,7 +358,7 @@ let package = Package(
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
                 "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
                 "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
-                "ReplicaCore", "SQLite", "StateStore", logging, nioPosix,
+                "ReplicaCore", "SQLite", "StateStore", "Objects", logging, nioPosix,
             ],
             path: "Sources/Drivers/Node",
             swiftSettings: settings
@@ -434,7 +442,7 @@ let package = Package(
             dependencies: [
                 "Alarms", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers", "Identity",
                 "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules",
-                "StateStore",
+                "StateStore", "Objects",
             ],
             path: "Tests/Modules/ProcessEngineTests",
             exclude: ["Golden", "Models"],
@@ -517,6 +525,12 @@ let package = Package(
                 "StateMachine",
             ],
             path: "Tests/Modules/SchedulesTests",
+            swiftSettings: settings
+        ),
+        .testTarget(
+            name: "ObjectsTests",
+            dependencies: ["Identifiers", "JSON", "Objects", "PlainState", "Randomness", "Records", "StateMachine"],
+            path: "Tests/Modules/ObjectsTests",
             swiftSettings: settings
         ),
         .testTarget(
@@ -647,7 +661,7 @@ let package = Package(
             dependencies: [
                 "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "PlainState",
                 "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules", "SimulatedDisk",
-                "StateStore",
+                "StateStore", "Objects",
             ],
             path: "Tests/Edges/StateStoreTests",
             swiftSettings: settings

@@ -61,6 +61,7 @@ struct ClusterParts: Sendable {
                 queries: PlacedQueries(base: base),
                 changes: changes,
                 inspection: NodeInspection(base, monitor: monitor),
+                chunks: ChunkExchange(base: base),
                 reports: base.reports,
                 clock: base.clock,
                 logger: logger

@@ -25,6 +25,7 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 /// log/             the Raft log of all groups
 /// state/<group>/   the state of a group
 /// history/<group>/ finished instances and the event stream
+/// objects/         the content of large objects: see `ChunkFolder`
 /// ```
 package final class DataFolder: Sendable {
     /// The layout this version writes. It reads this one only.

@@ -29,6 +29,8 @@ package struct NodeConfiguration: Sendable {
     package var trappingElementIDs: Set<String>
     /// For drills: whether the node supports one feature level more than this release does.
     package var actsAsNextRelease = false
+    /// For how long the chunks of an object stay after it was deleted.
+    package var objectGrace = Duration.seconds(900)
     /// Filled by whoever writes the log.
     package var recentLog = RecentLog()
     /// Called when the node cannot go on; it must end the process.

@@ -11,6 +11,7 @@ import Synchronization
 package final class ThalwegNode: Sendable {
     package let commands: NodeCommands
     package let queries: NodeQueries
+    package let blobs: NodeBlobs
     package let changes: NodeChanges
     package let inspection: NodeInspection
     package let status: NodeStatus
@@ -18,7 +19,7 @@ package final class ThalwegNode: Sendable {
     package let identities: NodeIdentities
     package let administration: NodeAdministration
     private let parts: NodeParts
-    /// What a member of a cluster does in the background.
+    /// What the node does in the background.
     private let tasks: [Task<Void, Never>]
     private let port = KnownPort()
     private let logger: Logger
@@ -37,6 +38,7 @@ package final class ThalwegNode: Sendable {
         identities = NodeIdentities(runner: base.groups.cluster, node: base.node, link: base.link)
         commands = NodeCommands(groups: base.groups)
         queries = NodeQueries(placed: PlacedQueries(base: base))
+        blobs = NodeBlobs(exchange: ChunkExchange(base: base), commands: commands)
         changes = parts.cluster?.changes ?? NodeChanges(base)
         inspection = NodeInspection(base, monitor: parts.monitor)
         status = NodeStatus(
@@ -63,7 +65,8 @@ package final class ThalwegNode: Sendable {
                 groups: base.groups,
                 link: base.link,
                 own: base.comparisonAnswers
-            )
+            ),
+            chunks: blobs.exchange
         )
         tasks = Self.startTasks(base, parts.cluster?.settings, administration)
     }
@@ -73,8 +76,10 @@ package final class ThalwegNode: Sendable {
         _ settings: ClusterSettings?,
         _ administration: NodeAdministration
     ) -> [Task<Void, Never>] {
-        guard let link = base.link, let settings else { return [] }
-        return [
+        let keeper = ChunkKeeper(exchange: ChunkExchange(base: base))
+        let own = [Task { await keeper.run() }, Task { await keeper.scan() }]
+        guard let link = base.link, let settings else { return own }
+        return own + [
             Task { await ClusterOpening.announce(settings, administration) },
             Task { await link.sites.run(link: link, folder: base.folder.path) },
             Task { await SelfPromotion.run(folder: base.folder, administration: administration, logger: base.logger) },

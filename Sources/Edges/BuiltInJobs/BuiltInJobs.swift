@@ -46,6 +46,9 @@ package struct BuiltInJobs: Sendable {
         }
     }
 
+    /// For jobs that are done elsewhere.
+    package var files: JobFiles { JobFiles(folders: folders) }
+
     /// Keeps the programs of jobs, which run as the same user, out of this process's memory and environment.
     package static func protectProcess() { cjobs_protect() }
 

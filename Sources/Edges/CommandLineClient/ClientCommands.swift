@@ -32,6 +32,7 @@ package enum ClientCommands {
             SignalCommand.self,
             SchedulesCommand.self,
             CalendarsCommand.self,
+            ObjectsCommand.self,
             JobsCommand.self,
             TasksCommand.self,
             VariablesCommand.self,

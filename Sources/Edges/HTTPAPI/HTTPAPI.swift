@@ -73,7 +73,8 @@ package enum HTTPAPI {
     /// All operations, each with what it needs.
     static var routes: [Route] {
         let identity = EntityRoutes.routes + AuthorizationRoutes.routes + LoginRoutes.routes + AuditRoutes.routes
-        return (identity + OpenAPIDocument.routes + Self.otherRoutes).map(\.declared)
+        let objects = ObjectRoutes.routes + DocumentRoutes.routes
+        return (identity + objects + OpenAPIDocument.routes + Self.otherRoutes).map(\.declared)
     }
 
     private static var otherRoutes: [Route] {

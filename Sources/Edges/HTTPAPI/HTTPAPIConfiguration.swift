@@ -1,3 +1,5 @@
+package import Gateway
+
 /// Where and within which bounds the API is served. Which addresses are safe is decided by the caller.
 package struct HTTPAPIConfiguration: Sendable {
     /// Bounds for what clients may send and for how long they may wait.
@@ -59,6 +61,8 @@ package struct HTTPAPIConfiguration: Sendable {
     /// The Camunda version whose API is served; clients choose their features by it (`gatewayVersion`).
     package var compatibleVersion: String
     package var runners = RunnerServices()
+    /// Nil for a server that keeps no large objects.
+    package var blobs: (any BlobGateway)?
 
     package init(
         host: String = "127.0.0.1",

@@ -17,12 +17,13 @@ extension StateReader {
             SELECT resourceKey FROM process_definition WHERE tenantId = ?1 AND deletedAt IS NULL UNION \
             SELECT resourceKey FROM file_version WHERE tenantId = ?1 AND deletedAt IS NULL)
             """
+        let objects = "SELECT sum(byteCount) FROM object_collection WHERE tenantId = ?1"
         func number(_ sql: String) throws -> Int64 {
             try self.live.query(sql, [.text(tenantID)]) { try $0.step() && !$0.isNull(0) ? $0.int64(0) : 0 }
         }
         return TenantUsage(
             runningInstances: try number("SELECT count(*) FROM (\(running))"),
-            storedBytes: try number(variables) + number(messages) + (withFiles ? number(files) : 0)
+            storedBytes: try number(variables) + number(messages) + number(objects) + (withFiles ? number(files) : 0)
         )
     }
 }

@@ -97,13 +97,13 @@ package enum ReadyRoles {
 
     private static let reading: [Permission] = [
         .readDefinition, .readInstance, .process("READ_USER_TASK"), .readResource, .readBatch, .readSystem,
-        .clusterVariable("READ"), .globalListener("READ"),
+        .clusterVariable("READ"), .globalListener("READ"), Permission("DOCUMENT", "READ"),
     ]
 
     private static let running: [Permission] = [
         .createInstance, .updateInstance, .cancelInstance, .process("UPDATE_USER_TASK"), .process("CLAIM_USER_TASK"),
         .process("COMPLETE_USER_TASK"), .publish, .evaluate, .clusterVariable("CREATE"), .clusterVariable("UPDATE"),
-        .clusterVariable("DELETE"),
+        .clusterVariable("DELETE"), Permission("DOCUMENT", "CREATE"), Permission("DOCUMENT", "DELETE"),
     ]
 
     private static let grants: [(role: String, permissions: [Permission])] = [

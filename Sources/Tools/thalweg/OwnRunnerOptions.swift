@@ -113,7 +113,7 @@ struct OwnRunnerOptions: ParsableArguments {
         (access.hasTenants, access.runner) = (hasTenants, (token, settings.jobTypes))
         let gate = Gatekeeper(access, identities: node.identities, commands: node.commands, logger: logger)
         var configuration = HTTPAPIConfiguration(port: 0)
-        configuration.runners = api.runners
+        (configuration.runners, configuration.blobs) = (api.runners, api.blobs)
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
         let door = HTTPAPI.makeServer(
             configuration: configuration,

@@ -133,6 +133,8 @@ struct ServeCommand: AsyncParsableCommand {
     )
     var scanInterval = 60
 
+    @OptionGroup var objects: ObjectOptions
+
     @Option(name: .long, help: .hidden)
     var trapElement: [String] = []
 
@@ -196,6 +198,7 @@ struct ServeCommand: AsyncParsableCommand {
         if stopAtEndOfInput { ServeCommand.watchInput() }
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
+        configuration.objectGrace = try objects.grace()
         configuration.actsAsNextRelease = actAsNextRelease
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
@@ -253,13 +256,14 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func serve(_ configuration: NodeConfiguration, until stop: StopRequest, logger: Logger) async throws {
         let (data, host) = (data, host)
-        let api = try apiConfiguration()
+        var api = try apiConfiguration()
         let node: ThalwegNode
         do {
             node = try await ThalwegNode.start(configuration: configuration, logger: logger)
         } catch {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
+        api.blobs = node.blobs
         let gate = try await access.login.gate(of: node, data: data, isLocal: access.isLocal(host: host), logger)
         let server = HTTPAPI.makeServer(
             configuration: api,
@@ -272,7 +276,7 @@ struct ServeCommand: AsyncParsableCommand {
             gate: gate,
             console: try await console.services(of: node, data: data),
             logger: logger,
-            onServerRunning: { port in
+            onServerRunning: { [api] port in
                 node.setPort(port)
                 let shownHost = host.contains(":") ? "[\(host)]" : host
                 let url = "\(api.tls == nil ? "http" : "https")://\(shownHost):\(port)"

@@ -3,6 +3,7 @@ import ClusterState
 import Foundation
 import Identifiers
 import Identity
+import Objects
 import Randomness
 import Records
 import Runners
@@ -521,4 +522,8 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(JobLogRecord.blank)
     try state.insert(ConnectionRecord.blank)
     try state.insert(LockRecord.blank)
+    try state.insert(CollectionRecord.blank)
+    try state.insert(ObjectRecord.blank)
+    try state.insert(BlobRecord.blank)
+    try state.insert(UploadRecord.blank)
 }

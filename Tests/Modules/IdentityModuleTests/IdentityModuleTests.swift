@@ -68,7 +68,9 @@ import Testing
 
         let forTriggers = ["DELIVER_WEBHOOK", "OFFER_FILE"]
         let forJobs = ["ACQUIRE_LOCK", "NOTE_CONNECTION_USE", "RELEASE_LOCKS"]
-        #expect(forNodes == Set(["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT"] + forTriggers + forJobs))
+        let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "RENEW_UPLOAD"]
+        let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT"]
+        #expect(forNodes == Set(others + forTriggers + forJobs + forUploads))
     }
 
     @Test func `rights come through groups and roles, and travel unchanged`() throws {

@@ -90,12 +90,14 @@ enum Project {
         "InstalledModules": Rule(
             ours: [
                 "Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Runners", "Schedules",
-                "StateMachine",
+                "StateMachine", "Objects",
             ],
             isPure: true
         ),
         // Reads the engine's jobs, so that a lease is checked in the same step as what it allows (decision 161).
         "Runners": Rule(ours: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"], isPure: true),
+        // Objects, and which chunks a node has to keep.
+        "Objects": Rule(ours: ["Hashing", "Identifiers", "JSON", "Records", "StateMachine"], isPure: true),
         "ClusterState": Rule(ours: ["Records", "StateMachine"], isPure: true),
         "Outcomes": Rule(ours: ["StateMachine"], isPure: true),
         "ReplicaCore": Rule(
@@ -108,7 +110,9 @@ enum Project {
         // What is asked of members whose states are compared, and what follows from their answers.
         "Comparison": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
         "Gateway": Rule(
-            ours: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Outcomes", "ProcessEngine"],
+            ours: [
+                "Alarms", "Comparison", "Health", "Identifiers", "Identity", "Objects", "Outcomes", "ProcessEngine",
+            ],
             isPure: true
         ),
         "Alarms": Rule(ours: ["Identifiers", "Records", "StateMachine"], isPure: true),
@@ -160,7 +164,7 @@ enum Project {
         "Fleet": Rule(ours: ["JSON"], others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "HTTPAPI": Rule(
             ours: [
-                "BPMNModel", "BPMNParsing", "Bundles",
+                "BPMNModel", "BPMNParsing", "Bundles", "Hashing", "Objects",
                 "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
                 "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners", "Schedules",
             ],
@@ -185,7 +189,7 @@ enum Project {
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
                 "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
                 "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
-                "ReplicaCore", "SQLite", "StateStore",
+                "ReplicaCore", "SQLite", "StateStore", "Objects",
             ],
             others: ["Logging", "NIOPosix"]
         ),

@@ -13,7 +13,7 @@ import Testing
         "GET /thalweg/v1/live", "GET /thalweg/v1/ready", "GET /v2/status", "POST /v2/setup/user",
         "POST /thalweg/v1/session", "GET /", "HEAD /", "GET /assets/{version}/{file}", "HEAD /assets/{version}/{file}",
         "GET /assets/{version}/{folder}/{file}", "HEAD /assets/{version}/{folder}/{file}",
-        "POST /thalweg/v1/webhooks/{name}",
+        "POST /thalweg/v1/webhooks/{name}", "GET /thalweg/v1/object-links/{objectKey}",
     ]
     /// What everybody who has logged in is told: about the server, and about themselves. The event stream has no end;
     /// `api_tests.py` sees that it keeps to rights and tenants.
@@ -46,6 +46,8 @@ import Testing
             "nodeId": "1", "tenantId": tenant.replacing("<default>", with: "%3Cdefault%3E"), "name": "host",
             "id": "root", "member": "root", "tokenId": String(root.token.split(separator: "_")[1]),
         ]
+        (keys["collection"], keys["documentId"]) = ("documents", "host")
+        try await root.call("PUT", "/thalweg/v1/objects/documents/host?tenantId=\(keys["tenantId"] ?? "")", "1")
         _ = try await root.start("guarded", tenant: tenant)
         let variables = "/v2/cluster-variables/tenants/\(keys["tenantId"] ?? "")"
         try await root.call("POST", variables, #"{"name":"host","value":"s3cr3t"}"#)

@@ -1,4 +1,4 @@
-# One trigger of each kind. All of them start the process of ../one-task.bpmn.
+# Four kinds of triggers. All of them start the process of ../one-task.bpmn.
 schedules:
   orders:                       # then: thalweg schedules secret orders
     processDefinitionId: one-task

@@ -9,6 +9,7 @@ import Identifiers
 /// manifest            written last
 /// <group>/            the group's snapshot: state.db and history-*.db
 /// log/00000001 ...    the archived log
+/// objects/            the content of large objects: see `ChunkFolder`
 /// ```
 struct BackupFolder: Sendable {
     static let manifestName = "manifest"

@@ -195,7 +195,14 @@ final class BackupService: Sendable {
     private func resume(_ name: String) throws -> LogArchive {
         do {
             let backup = try BackupFolder(path: "\(settings.directory)/\(name)")
-            return LogArchive(access, folder: backup.path, next: try backup.chunk(backup.lastChunkNumber()).successor)
+            var archive = LogArchive(
+                access,
+                folder: backup.path,
+                next: try backup.chunk(backup.lastChunkNumber()).successor
+            )
+            let pace = CopyPace(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder)
+            archive.objects = ChunkBackup(access.base, folder: backup.path, pace: pace)
+            return archive
         } catch {
             throw LogArchive.Broken(description: "\(error)")
         }

@@ -1,6 +1,8 @@
 import BackupCore
 import Identifiers
+import Objects
 import StateStore
+import Synchronization
 
 /// Takes one backup of a running cluster (decisions 75 and 103).
 ///
@@ -24,6 +26,9 @@ struct BackupWriter: Sendable {
         manifest.directoryID = base.folder.identity.directoryID
         manifest.version = base.configuration.version
 
+        // What is deleted while the copy goes on must not be collected before its turn.
+        base.chunks.pins.withLock { $0.holdAll(true) }
+        defer { base.chunks.pins.withLock { $0.holdAll(false) } }
         let sources = try await findSources(reader: manifest.id)
         try await offload { try DataFolder.makeFolder("\(folder)/log") }
         let first = LogChunk(backup: manifest.id, number: 1, time: 0, runs: sources.map(\.run))
@@ -44,12 +49,19 @@ struct BackupWriter: Sendable {
         manifest.time = archive.next.time
         manifest.chunkCount = archive.next.number - 1
 
+        // A recovery takes the chunks straight from the survivors.
+        var chunks = survivors == nil ? ChunkBackup(base, folder: folder, pace: pace) : nil
+        let blobs = try await chunks?.list() ?? []
+
         func copyPinned() async throws {
             for (group, snapshot) in pins {
                 copies[group] = try await offload { try snapshot.copy { try pace.copied($0, into: path(of: group)) } }
             }
+            try await chunks?.copy(blobs)
         }
         if isExtended { try await following(&archive, copyPinned) } else { try await copyPinned() }
+        if isExtended { try await chunks?.catchUp() }
+        manifest.byteCount = chunks?.byteCount ?? 0
         for copy in sources.compactMap({ copies[$0.run.group] }) {
             manifest.snapshots.append(try copy.encoded())
             manifest.byteCount += Int64(copy.totalBytes)

@@ -16,6 +16,9 @@ struct LogArchive: Sendable {
     /// For a recovery, the node to read each group from. Its log counts to the end, committed or not.
     let survivors: [GroupID: NodeID]?
 
+    /// Nil where whoever archives sees to the chunks of objects.
+    var objects: ChunkBackup?
+
     init(_ access: ReplicaAccess, folder: String, next: LogChunk, survivors: [GroupID: NodeID]? = nil) {
         self.access = access
         self.folder = folder
@@ -48,6 +51,10 @@ struct LogArchive: Sendable {
             throw Broken(description: "the cluster's groups have changed since the backup began")
         }
 
+        // Before the entries that name them. A failure must not hold up the log, so it is told afterwards.
+        var failure: (any Error)?
+        do { if unconfirmed == nil { try await objects?.catchUp() } } catch { failure = error }
+
         var (chunk, bytes) = (next, 0)
         for (place, (node, excerpt)) in sources.enumerated() {
             let end = survivors == nil ? excerpt.applied : excerpt.lastIndex
@@ -65,6 +72,7 @@ struct LogArchive: Sendable {
         if unconfirmed == nil { chunk.time = max(chunk.time, start) }
         if bytes > 0 || marksTime { try await write(chunk) }
         next.time = chunk.time
+        if let failure { throw failure }
         return unconfirmed
     }
 

@@ -82,7 +82,15 @@ package struct Recovery: Sendable {
 
         return try await offload {
             let backup = try BackupFolder(path: salvage)
-            let restored = try RollForward(backup, until: nil, for: .salvage, into: data, progress: progress)
+            let chunks = ChunkRestore(from: ChunkExchange(base: access.base))
+            let restored = try RollForward(
+                backup,
+                until: nil,
+                for: .salvage,
+                into: data,
+                chunks: chunks,
+                progress: progress
+            )
             try FileManager.default.removeItem(atPath: salvage)
             var report = restored.report
             report.set("survivors", Self.rows(groups, best: best))

@@ -2,6 +2,7 @@ import BackupCore
 import Identifiers
 import InstalledModules
 import JSON
+import Objects
 import ProcessEngine
 import RaftCore
 import ReplicaCore
@@ -24,15 +25,20 @@ struct RollForward {
     private(set) var groups: [RestoredGroup] = []
     /// Empty for every backup of a cluster that had its quorums.
     private(set) var gaps: [ConsistentCut.Gap] = []
+    /// Objects whose content is missing or damaged. They do not keep everything else from being restored.
+    private var lostObjects: [String] = []
     private var time: WallTime
     private var chunkCount: Int64 = 0
 
-    /// - Parameter until: nil for all of the archived log.
+    /// - Parameters:
+    ///   - until: nil for all of the archived log.
+    ///   - chunks: nil takes the content of objects from the backup.
     init(
         _ backup: BackupFolder,
         until: WallTime?,
         for purpose: Purpose,
         into data: String,
+        chunks: ChunkRestore? = nil,
         progress: @escaping Restore.Progress
     ) throws {
         self.backup = backup
@@ -60,6 +66,19 @@ struct RollForward {
         try checkCompleteness()
         self.gaps = gaps
         for gap in gaps { try close(gap, isAllowed: purpose == .salvage) }
+        for group in groups where group.group == ObjectUpkeep.home {
+            lostObjects = try (chunks ?? ChunkRestore(from: backup)).copy(
+                for: group.state,
+                into: data,
+                progress: progress
+            )
+        }
+        if purpose == .verify, let first = lostObjects.first {
+            throw NodeFailure(
+                "Expected the content of all objects in '\(backup.path)', but some is missing or damaged "
+                    + "(\(lostObjects.count), the first is \(first)); take a new backup"
+            )
+        }
     }
 
     /// Reads the log as far as it is needed, and returns the entries at which each group may end.
@@ -155,6 +174,7 @@ struct RollForward {
         report.set("oldClusterId", .string(backup.manifest.clusterID))
         report.set("until", .time(time))
         report.set("groups", .array(rows))
+        report.set("lostObjects", .array(lostObjects.map { .string($0) }))
         return report
     }
 }

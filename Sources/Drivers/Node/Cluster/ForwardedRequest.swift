@@ -45,6 +45,8 @@ enum ForwardedRequest: Hashable, Sendable {
     /// Somebody looks at the receiver through the sender; answered by `NodeInspection`, like `logWanted`.
     case figuresWanted
     case logWanted(after: Int)
+    /// About the content of large objects; answered by `ChunkExchange`.
+    case chunks(ChunkRequest)
 
     static let version: UInt8 = 2
 
@@ -116,6 +118,9 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(group)
             writer.write(after) { $0.write($1) }
         case .confirmIdentities: ForwardedRequest.begin(70, &writer)
+        case .chunks(let request):
+            ForwardedRequest.begin(90, &writer)
+            request.write(to: &writer)
         case .figuresWanted: ForwardedRequest.begin(81, &writer)
         case .logWanted(let after):
             ForwardedRequest.begin(82, &writer)
@@ -230,6 +235,7 @@ enum ForwardedRequest: Hashable, Sendable {
         case 80: self = .changesWanted(group: group, after: try reader.optional { try $0.logIndex() })
         case 81: self = .figuresWanted
         case 82: self = .logWanted(after: try reader.int())
+        case 90: self = .chunks(try ChunkRequest(from: &reader))
         case 70: self = .confirmIdentities
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))

@@ -20,6 +20,7 @@ struct PeerRequests: Sendable {
     let queries: PlacedQueries
     let changes: NodeChanges
     let inspection: NodeInspection
+    let chunks: ChunkExchange
     let reports: ReportExchange?
     let clock: NodeClock
     let logger: Logger
@@ -77,6 +78,7 @@ struct PeerRequests: Sendable {
             guard let runner = groups[group] else { return incoming.refuse() }
             Task { incoming.reply(await queries.answer(query, in: runner, isStale ? .stale : .linearizable)) }
         case .changesWanted(let group, let after): Task { await changes.answer(incoming, group: group, after: after) }
+        case .chunks(let request): Task { await chunks.answer(request, to: incoming) }
         case .figuresWanted: incoming.reply(inspection.figuresAnswer)
         case .logWanted(let after): Task { incoming.reply(inspection.logAnswer(after: after)) }
         case .confirmIdentities: Task { incoming.reply([await groups.cluster.confirmIdentities() ? 1 : 0]) }

@@ -85,5 +85,7 @@ final class PeerTraffic: TransportHandler {
         for runner in groups.all { runner.requests.tell(.conflict(link.conflict.reason)) }
     }
 
-    func serve(_ request: BulkRequest) -> BulkAnswer { snapshots.serve(request) }
+    func serve(_ request: BulkRequest) -> BulkAnswer {
+        request.snapshot == ChunkExchange.bulkName ? requests.chunks.serve(request) : snapshots.serve(request)
+    }
 }

@@ -18,6 +18,7 @@ package struct NodeAdministration: ClusterAdministration {
     /// Nil for a node that takes none.
     let backups: BackupService?
     let comparisons: ClusterComparison
+    let chunks: ChunkExchange
 
     package func members() async -> [MemberStatus] {
         let links: [TransportPeerStatus] = await link?.status() ?? []
@@ -97,13 +98,15 @@ package struct NodeAdministration: ClusterAdministration {
             case .promote(let node): .promote(NodeID(node))
             case .remove(let node): .remove(NodeID(node))
             }
-        guard groups.placement.isInUse else {
-            return await ask(groups.all, .changeMembers(memberChange), timeout: timeout)
-        }
+        let isPlaced = groups.placement.isInUse
         if case .remove(let node) = memberChange {
-            let outcome = await vacate(node, timeout: timeout / 2)
+            let outcome = isPlaced ? await vacate(node, timeout: timeout / 2) : .done
             guard outcome == .done else { return outcome }
+            if let reason = await chunks.obstacle(toRemoving: node, timeout: timeout / 2) {
+                return .tooEarly(reason: reason)
+            }
         }
+        guard isPlaced else { return await ask(groups.all, .changeMembers(memberChange), timeout: timeout) }
         // The other groups follow by the placement table.
         return await ask([groups.cluster], .changeMembers(memberChange), timeout: timeout)
     }

@@ -168,7 +168,9 @@ package struct NodeStatus: StatusGateway {
         return items
     }
 
-    private var recoveryMetrics: String { (backups?.metricsText ?? "") + (link?.sites.metricsText(groups.views) ?? "") }
+    private var recoveryMetrics: String {
+        (backups?.metricsText ?? "") + (link?.sites.metricsText(groups.views) ?? "") + queries.base.chunks.metricsText
+    }
 
     package func metricsText() async -> String {
         NodeMetrics.text(

@@ -88,7 +88,7 @@ final class HealthSensors: Sendable {
         facts.supportedLevel = UInt64(level.rawValue)
         facts.certificateSecondsLeft = certificateExpiry.map { $0 - NodeClock.wall.rawValue / 1_000 }
         facts.openProbe = probe.openWrite
-        facts.fileDamage = base.damages.trouble
+        facts.fileDamage = base.damages.trouble ?? base.chunks.trouble
         facts.timeTrouble = timeWatch.trouble
         for runner in base.groups.hosted { Self.add(runner, to: &facts) }
         return facts

@@ -45,6 +45,13 @@ struct BuiltInJob: Sendable {
                 + [Self.choice("onError", "fail skip")]
         ),
         BuiltInJob(
+            kind: "object",
+            about: "Puts, gets, queries or deletes objects.",
+            arguments: [Self.choice("action", "put get query delete").required] + Self.oneOf("collection document")
+                + Self.optional("name version value text path contentType metadata timeToLive ifMatch")
+                + Self.optional("overwrite saveTo filter sort limit")
+        ),
+        BuiltInJob(
             kind: "message",
             about: "Publishes a message.",
             arguments: Self.oneOf("name") + Self.optional("correlationKey variables timeToLive"),

@@ -106,7 +106,11 @@ package final class RecoveryOutput: Sendable {
         for row in report["groups"].arrayValue ?? [] {
             table.append([row.digits("group"), row.digits("index"), row["time"].stringValue ?? "-", row.text("digest")])
         }
-        return table.lines(fitting: terminal.width)
+        let lost = (report["lostObjects"].arrayValue ?? []).compactMap(\.stringValue)
+        let warning = [
+            "", "Objects whose content is missing or damaged: \(lost.count). Put them again, or delete them:",
+        ]
+        return table.lines(fitting: terminal.width) + (lost.isEmpty ? [] : warning + lost.prefix(20).map { "  " + $0 })
     }
 
     private static func reach(_ report: JSONValue) -> String {

@@ -43,5 +43,7 @@ struct APIRequest: Equatable, Sendable {
     let subject: String
 
     /// Whether it changes nothing, and so may be sent again whatever became of it.
-    var isRead: Bool { self.method == .get || self.method == .post && self.path.hasSuffix("/search") }
+    var isRead: Bool {
+        self.method == .get || self.method == .post && self.path.prefix { $0 != "?" }.hasSuffix("/search")
+    }
 }

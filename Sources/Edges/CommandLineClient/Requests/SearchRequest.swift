@@ -14,6 +14,8 @@ struct SearchRequest: Equatable, Sendable {
     var sortField: String? = nil
     var isDescending = false
     var root = APIRequest.standardRoot
+    /// For searches that take it as a query parameter.
+    var tenantID: String? = nil
 
     /// The request for one page of at most `limit` items behind `cursor` (nil: the first page).
     func page(limit: Int, after cursor: String? = nil) -> APIRequest {
@@ -32,7 +34,8 @@ struct SearchRequest: Equatable, Sendable {
         return APIRequest(
             method: .post,
             root: self.root,
-            path: "\(self.collection)/search",
+            path: "\(self.collection)/search"
+                + (self.tenantID.map { "?tenantId=" + $0.utf8.map(APIRequest.encoded).joined() } ?? ""),
             body: .json(body.value),
             subject: self.subject
         )

@@ -73,7 +73,7 @@ struct ClusterJobs: Sendable {
         Connection(try await self.send(.holding(self.job, "connection", JSONFields()), refusal: "CONNECTION"))
     }
 
-    private static func duration(_ name: String, in with: JobArguments) throws -> Duration? {
+    static func duration(_ name: String, in with: JobArguments) throws -> Duration? {
         guard let value = with[name] else { return nil }
         let given = value.int64Value.map(DurationArgument.init(milliseconds:))
         guard let duration = given ?? value.stringValue.flatMap(DurationArgument.init(parsing:)) else {

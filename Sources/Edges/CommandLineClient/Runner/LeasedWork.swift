@@ -96,6 +96,7 @@ struct LeasedWork: JobWork {
             case "message": result = try await cluster.publish(with)
             case "start": result = try await cluster.start(with)
             case "alarm": result = try await cluster.alarm(with)
+            case "object": result = try await ObjectJob(with, cluster, files: self.jobs.files).run()
             case "lock":
                 guard let lock = try await cluster.lock(with, timeout: timeout) else {
                     return .outcome(.released(after: .seconds(1), reason: "the lock is taken"))

@@ -55,7 +55,7 @@ package struct RunnerSettings: Sendable {
     /// A runner leaves a kind to others if it could only refuse it.
     var kinds: [String] {
         [("shell", self.commands), ("http", self.hosts), ("file", self.folders)].filter { !$0.1.isEmpty }.map(\.0)
-            + ["transform", "message", "start", "alarm", "lock"]
+            + ["transform", "message", "start", "alarm", "lock", "object"]
     }
 
     func jobTypes(of kind: String) -> [String] { ([""] + self.labels.map { "@\($0)" }).map { "thalweg:\(kind)\($0)" } }

@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import BuiltInJobs
 import JSON
 import NIOCore
 import NIOHTTP1
@@ -129,10 +130,40 @@ struct ServerConnection: Sendable {
         }
     }
 
+    /// Sends a request whose body, or whose answer's, may be too large for memory. The next node is asked only if
+    /// nothing was sent.
+    ///
+    /// - Parameter read: takes an answer that is a success.
+    func transfer<Value>(
+        _ request: APIRequest,
+        fields: [(String, String)] = [],
+        body: HTTPClientRequest.Body? = nil,
+        read: (HTTPClientResponse) async throws -> Value
+    ) async throws -> Value {
+        var untried = self.servers.inTurn
+        while true {
+            let address = untried.removeFirst()
+            var encoded = self.encoded(request, for: address)
+            encoded.headers.add(contentsOf: fields)
+            encoded.body = body
+            do {
+                let response = try await self.client.execute(encoded, timeout: .hours(24))
+                if (200..<300).contains(response.status.code) { return try await read(response) }
+                if response.status == .serviceUnavailable { self.servers.leave(address) }
+                let text = Array(try await response.body.collect(upTo: 1 << 20).readableBytesView)
+                throw Problem(ServerResponse(status: Int(response.status.code), body: text)).failure(for: request)
+            } catch  where !(error is ClientFailure || error is JobFailure || Task.isCancelled) {
+                let problem = TransportProblem(error)
+                self.servers.leave(address)
+                guard problem.isUnsent, !untried.isEmpty else { throw problem.failure(for: request, at: address) }
+            }
+        }
+    }
+
     private func encoded(_ request: APIRequest, for address: ServerAddress) -> HTTPClientRequest {
         var request = request
         if let tenant, !request.isForAllTenants { request = request.within(tenant: tenant) }
-        let query = request.isStale ? "?consistency=stale" : ""
+        let query = request.isStale ? (request.path.contains("?") ? "&" : "?") + "consistency=stale" : ""
         var result = HTTPClientRequest(url: address.base + request.root + request.path + query)
         result.method = HTTPMethod(rawValue: request.method.rawValue)
         result.headers.add(name: "accept", value: "application/json, application/problem+json")

@@ -24,7 +24,7 @@ struct AuditedRoute: Sendable {
         "conditionals": "PROCESS_INSTANCE", "jobs": "JOB", "incidents": "INCIDENT", "variables": "VARIABLE",
         "user-tasks": "USER_TASK", "batch-operations": "BATCH", "deployments": "RESOURCE", "resources": "RESOURCE",
         "process-definitions": "RESOURCE", "schedules": "RESOURCE", "calendars": "RESOURCE",
-        "webhooks": "PROCESS_INSTANCE",
+        "webhooks": "PROCESS_INSTANCE", "objects": "RESOURCE", "documents": "RESOURCE", "collections": "RESOURCE",
     ]
     private static let identityTypes = EntityKind.allCases.map(\.word) + ["AUTHORIZATION"]
     private static let operationTypes = [

@@ -1,6 +1,7 @@
 import Authentication
 import Identifiers
 import Identity
+import Objects
 import ProcessEngine
 import Runners
 
@@ -71,13 +72,16 @@ struct Principal: Sendable {
 }
 
 extension Principal {
-    /// The node's own runner: it does built-in jobs in every tenant, and reads nothing.
+    /// The node's own runner: it does built-in jobs in every tenant, and reads nothing but objects.
     init(runnerOf book: IdentityBook, jobTypes: [String], hasTenants: Bool) {
         let all = [Access.everything]
         let tenants = book.entities.map(\.entity).filter { $0.kind == .tenant }.map(\.name)
         self.access = Access(
             subject: "node:runner",
-            grants: [.work: jobTypes, .publish: all, .createInstance: all, .useConnection: all],
+            grants: [
+                .work: jobTypes, .publish: all, .createInstance: all, .useConnection: all, .createObject: all,
+                .readObject: all, .deleteObject: all,
+            ],
             tenants: hasTenants ? tenants : [defaultTenantID],
             isConfined: hasTenants
         )

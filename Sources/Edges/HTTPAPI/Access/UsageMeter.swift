@@ -153,14 +153,17 @@ extension TenantQuota {
 
 extension Call {
     /// Refuses new work for a tenant that is at its quota. What running instances need in order to end is never
-    /// refused. The size of the request's body stands for the bytes that it will store.
-    func checkQuota(of tenantID: String, startsInstance: Bool) async throws(Problem) {
+    /// refused. The size of the request's body stands for the bytes that it will store, unless they are given.
+    func checkQuota(of tenantID: String, startsInstance: Bool, bytes: Int64? = nil) async throws(Problem) {
         // Who is no member gets 403 from the group, and learns nothing of the tenant here.
         guard tenantID != defaultTenantID, self.access?.belongs(to: tenantID) == true,
             let quota = self.backend.identities?.lastKnown[EntityID(.tenant, tenantID)]?.quota,
             quota.storedBytes != nil || startsInstance && quota.runningInstances != nil
         else { return }
-        let wanted = TenantUsage(runningInstances: startsInstance ? 1 : 0, storedBytes: Int64(self.request.body.count))
+        let wanted = TenantUsage(
+            runningInstances: startsInstance ? 1 : 0,
+            storedBytes: bytes ?? Int64(self.request.body.count)
+        )
         try await self.backend.usage.admit(wanted, to: tenantID, within: quota)
     }
 }

@@ -1,5 +1,6 @@
 import Gateway
 import Identity
+import Objects
 import ProcessEngine
 import Runners
 import Schedules
@@ -104,6 +105,8 @@ struct VisibleQueries: QueryGateway {
         case .schedule, .scheduleRun: return self.processes(.readInstance, view)
         case .calendar: return self.access.allowsSome(.readInstance) ? [] : [Self.nothing]
         case .jobLog: return self.processes(.readInstance, view)
+        case .object: return Self.oneOf(self.access.resources(.readObject), "collection", view)
+        case .collection: return Self.oneOf(self.access.resources(.readObject), "name", view)
         case .lock: return self.access.allows(.readInstance) ? [] : [Self.nothing]
         case .connection where self.access.allows(.updateSystem): return []
         case .connection: return Self.oneOf(self.access.resources(.listConnection), "name", view)

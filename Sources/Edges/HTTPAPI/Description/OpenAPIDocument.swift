@@ -77,8 +77,10 @@ struct OpenAPIDocument {
         if route.need == .open { operation.set("security", .array([])) }
         operation.set("parameters", .array(self.parameters(route, manual)))
         if let body = manual.body {
-            let type = route.body == .multipart ? "multipart/form-data" : "application/json"
-            let isRequired = body.properties.contains(where: \.isRequired)
+            let isRaw = route.body == .stream && body.properties.isEmpty
+            let isForm = route.body == .multipart || route.body == .stream
+            let type = isRaw ? "application/octet-stream" : isForm ? "multipart/form-data" : "application/json"
+            let isRequired = isRaw || body.properties.contains(where: \.isRequired)
             let content = self.content(type, body, isRequest: true)
             operation.set("requestBody", JSONValue(members: ["required": .bool(isRequired), "content": content]))
         }

@@ -17,6 +17,7 @@ extension RouteManual {
         "maxRunning? keepRuns?": .integer(in: 1...1_000), "maxQueued?": .integer(in: 0...1_000),
         "webhook?": ["secret?": .name], "message?": ["name": .name], "file?": ["pattern? stableFor?": .name],
         "after?": ["schedule": .name, "on?": [.words(["completed", "canceled", "failed"])]], "rememberFor?": .name,
+        "object?": ["collection": .name, "prefix?": .name, "on?": [.words(["created", "changed"])]],
     ]
 
     private static let holiday: Shape = [

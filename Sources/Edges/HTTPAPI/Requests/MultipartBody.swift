@@ -23,7 +23,7 @@ struct MultipartBody {
         self.parts = try Self.parts(of: bytes, delimiter: delimiter)
     }
 
-    private static func boundary(_ contentType: String?) throws(Problem) -> String {
+    static func boundary(_ contentType: String?) throws(Problem) -> String {
         let header = HeaderValue(contentType ?? "")
         guard header.value.lowercased() == "multipart/form-data" else {
             let found = contentType.map { Problem.quoted($0) } ?? "none"

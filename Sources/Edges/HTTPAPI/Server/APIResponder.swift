@@ -46,7 +46,8 @@ struct APIResponder: Sendable {
             query: query,
             match: match,
             bodyLimit: use == .multipart ? limits.multipartBodyBytes : limits.jsonBodyBytes,
-            keepsBody: use != .ignored
+            keepsBody: use != .ignored,
+            mayStream: use == .stream
         )
     }
 

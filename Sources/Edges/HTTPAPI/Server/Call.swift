@@ -124,7 +124,7 @@ struct Call: Sendable {
     }
 
     /// The first value of a query parameter, as written; empty if it has none, nil if it is not there.
-    private func queryValue(_ name: String) -> Substring? {
+    func queryValue(_ name: String) -> Substring? {
         for pair in self.request.target.query.split(separator: "&") {
             let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             if parts.first == name[...] { return parts.count == 2 ? parts[1] : "" }
@@ -149,7 +149,7 @@ extension Call {
         return self.request.body
     }
 
-    private static func isJSON(_ contentType: String) -> Bool {
+    static func isJSON(_ contentType: String) -> Bool {
         if contentType == "application/json" { return true }
         let type = contentType.prefix { $0 != ";" }.lowercased().filter { $0 != " " }
         return type == "application/json" || type.hasSuffix("+json")

@@ -6,13 +6,15 @@ extension ConnectionHandler {
     func answer(_ response: Response) {
         self.isTaskRunning = false
         self.client.working(nil)
+        self.closePipe(.cutOff)
         guard self.phase == .working, let context else {
             if self.phase == .closed { self.ended.succeed() }
             return
         }
         self.idleness.touch()
         if response.feed != nil { return self.stream(response, context) }
-        let isLast = !self.keepsAlive || self.isQuiescing || self.isInputEnded && self.waiting.isEmpty
+        let isLast =
+            !self.keepsAlive || self.isRequestOpen || self.isQuiescing || self.isInputEnded && self.waiting.isEmpty
         self.mustLinger = self.isRequestOpen
         self.write(response, isLast: isLast, context)
         if !isLast { self.takeWaiting(context) }
@@ -56,6 +58,7 @@ extension ConnectionHandler {
         let connection = isLast ? "close" : self.isOldVersion ? "keep-alive" : nil
         let head = response.head(date: self.date.text, connection: connection)
         context.write(Self.wrapOutboundOut(.head(head)), promise: nil)
+        if let download = response.download { return self.send(download, isLast: isLast, context) }
         if let body = response.body, self.wantsBody {
             guard body.readableBytes <= Spool.blockBytes else {
                 let spool = self.responder.backend.spool
@@ -93,7 +96,7 @@ extension ConnectionHandler {
         }
     }
 
-    private func endResponse(isLast: Bool, _ context: ChannelHandlerContext) {
+    func endResponse(isLast: Bool, _ context: ChannelHandlerContext) {
         guard isLast else {
             self.phase = .idle
             context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)

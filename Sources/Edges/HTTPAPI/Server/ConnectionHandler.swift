@@ -43,6 +43,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
         didSet { if (oldValue == .working) != (phase == .working) { client.seat.set(isWorking: phase == .working) } }
     }
     var incoming: IncomingRequest?
+    /// Takes the rest of the present request, if its operation has begun without it.
+    var pipe: BodyPipe?
     var outgoing: OutgoingBody?
     var waiting = CircularBuffer<Waiting>(initialCapacity: 0)
     /// Counts requests.
@@ -108,6 +110,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         let part = Self.unwrapInboundIn(data)
         switch self.phase {
         case .closing, .closed: self.drop(part, context)
+        case .working where self.pipe != nil: self.feedPipe(part)
         case .working where self.isRequestOpen, .sending where self.isRequestOpen: self.drop(part, context)
         case .working, .sending: self.wait(.part(part), context)
         case .idle where !context.channel.isWritable: self.wait(.part(part), context)
@@ -123,7 +126,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     func read(context: ChannelHandlerContext) {
         // The end of the connection is noticed without reading, too.
-        if self.waiting.isEmpty, context.channel.isWritable { context.read() } else { self.isReadHeld = true }
+        let hasRoom = self.waiting.isEmpty && self.pipe?.isFull != true
+        if hasRoom, context.channel.isWritable { context.read() } else { self.isReadHeld = true }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -135,6 +139,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         switch event {
         case ChannelEvent.inputClosed:
             self.isInputEnded = true
+            self.closePipe(.cutOff)
             self.client.left()
             switch self.phase {
             case .idle where self.waiting.isEmpty: self.closeWhenWritten(context)
@@ -144,6 +149,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
             }
         case is ChannelShouldQuiesceEvent:
             self.isQuiescing = true
+            self.closePipe(.shuttingDown)
             self.client.left()
             if self.phase == .idle { self.closeWhenWritten(context) }
         default: break
@@ -156,6 +162,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
             context.close(promise: nil)
             return
         }
+        self.closePipe(.cutOff)
         let status = error == .headerOverflow ? 431 : 400
         switch self.phase {
         case .idle, .receiving:
@@ -171,6 +178,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     private func close() {
         self.phase = .closed
+        self.closePipe(.cutOff)
         self.idleness.stop()
         self.patience?.cancel()
         self.patience = nil
@@ -192,6 +200,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
             if let status = head.refusal { return self.refuseMalformed(status, context) }
             let (head, room) = (head.inOriginForm, self.responder.backend.rooms.forRequests(of: self.client.peer))
             self.incoming = IncomingRequest(head, target: self.responder.target(of: head), room: room)
+            if self.incoming?.isStreamed == true { self.work(refusing: nil, context) }
         case .body(let bytes):
             self.idleness.touch()
             if let problem = self.incoming?.append(bytes) { self.work(refusing: problem, context) }
@@ -289,7 +298,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.number &+= 1
         self.isTaskRunning = true
 
-        let (number, request) = (self.number, incoming.request(refusal: problem))
+        let (number, request) = (self.number, self.piped(incoming, refusal: problem, context))
         let (responder, client, loop) = (self.responder, self.client, context.eventLoop)
         let connection = NIOLoopBound(self, eventLoop: loop)
         // It begins at once and goes on here: the loop is its executor.

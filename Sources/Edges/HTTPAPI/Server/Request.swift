@@ -11,6 +11,8 @@ struct Target: Sendable {
     let bodyLimit: Int
     /// Whether the body is kept; otherwise it is counted and dropped.
     let keepsBody: Bool
+    /// See `BodyUse.stream`.
+    var mayStream = false
 }
 
 /// A request that has come completely, or as far as it was read.
@@ -21,6 +23,8 @@ struct Request: Sendable {
     var content: IncomingBody
     /// Why the rest of the body was not read; nil if it is complete.
     let refusal: Problem?
+    /// In the place of `content`, for a body that is still coming.
+    var pipe: BodyPipe?
 
     /// All of it, once an operation has the request.
     var body: [UInt8] { self.content.bytes }

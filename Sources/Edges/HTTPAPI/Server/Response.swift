@@ -11,6 +11,8 @@ struct Response: Sendable {
     var body: ByteBuffer?
     /// In place of a body: writes one piece by piece, until it returns or its task is cancelled.
     var feed: (@Sendable (_ write: @Sendable (String) -> Void) async -> Void)?
+    /// In place of a body, too.
+    var download: Download?
     /// Keeps the room of a large body until it is written.
     var share: BodyRoom.Share?
 
@@ -32,8 +34,11 @@ struct Response: Sendable {
             // A deployed file may have a script in it, which a browser would run with the session of who opens it.
             if !contentType.hasSuffix("json") { addUnlessSet("Content-Security-Policy", "default-src 'none'; sandbox") }
         }
-        if self.status != 204, self.feed == nil {
-            headers.add(name: "Content-Length", value: "\(self.body?.readableBytes ?? 0)")
+        if self.status != 204, self.status != 304, self.feed == nil {
+            headers.add(
+                name: "Content-Length",
+                value: "\(self.download?.byteCount ?? Int64(self.body?.readableBytes ?? 0))"
+            )
         }
         headers.add(name: "Date", value: date)
         headers.add(name: "Server", value: "Thalweg")

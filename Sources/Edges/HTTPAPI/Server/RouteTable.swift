@@ -6,6 +6,8 @@ enum BodyUse: Sendable {
     case multipart
     /// What a webhook brings: of any type, and from strangers.
     case event
+    /// Of any type and size: the operation reads it with a `BodyReader`, and bounds it.
+    case stream
     /// It is dropped.
     case ignored
 }

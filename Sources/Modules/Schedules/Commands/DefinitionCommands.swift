@@ -46,6 +46,7 @@ package struct SaveSchedule: ScheduleCommand {
         // Whoever may deploy can have a message start a process anyway, and so read it.
         case .message(let name) where !access.allows(.deploy):
             try access.require(Permission("MESSAGE", "READ"), on: name)
+        case .object(let trigger): try access.require(Permission("DOCUMENT", "READ"), on: trigger.collection)
         default: break
         }
     }
@@ -82,7 +83,7 @@ package struct SaveSchedule: ScheduleCommand {
     private func check(_ trigger: Trigger, in state: any GroupState) throws {
         switch trigger {
         case .webhook, .file: return
-        case .message: break
+        case .message, .object: break
         case .after(let first, _):
             // Each schedule follows one other at most, so a circle is found by going back.
             var (name, steps) = (first, 0)

@@ -7,8 +7,9 @@ enum Trigger: Hashable {
     case after(schedule: String, outcomes: Set<RunState>)
     case message(name: String)
     case file(FileTrigger)
+    case object(ObjectTrigger)
 
-    static let kinds = ["webhook", "after", "message", "file"]
+    static let kinds = ["webhook", "after", "message", "file", "object"]
     /// The variable that tells an instance what has triggered it.
     static let variable = "trigger"
     /// Schedules that follow the same one, or wait for the same message: all get their run in one transaction.
@@ -40,6 +41,7 @@ enum Trigger: Hashable {
             guard let name = try own.text("name", limit: 256) else { throw own.mismatch("name", "a text") }
             self = .message(name: name)
         case "file": self = .file(try FileTrigger(part("pattern", "stableFor")))
+        case "object": self = .object(try ObjectTrigger(part("collection", "prefix", "on")))
         default: return nil
         }
     }
@@ -51,6 +53,7 @@ enum Trigger: Hashable {
         case .after(let schedule, _): "after \(schedule)"
         case .message(let name): "message \(name)"
         case .file: FileTrigger.source
+        case .object(let trigger): "object \(trigger.collection)"
         }
     }
 }

@@ -31,6 +31,7 @@ package enum RunCause: UInt8, NumberedWord, CaseIterable {
     case after = 5
     case message = 6
     case file = 7
+    case object = 8
 
     var word: String { self == .catchUp ? "CATCH_UP" : "\(self)".uppercased() }
 }

@@ -11,11 +11,17 @@ struct RequestWriter {
 
     /// A request with a body, JSON unless said otherwise.
     /// - Parameter fields: further header fields, each with its line end.
-    func post(_ path: String, _ body: [UInt8], contentType: String = "application/json", fields: String = "")
+    func post(
+        _ path: String,
+        _ body: [UInt8],
+        method: String = "POST",
+        contentType: String = "application/json",
+        fields: String = ""
+    )
         -> [UInt8]
     {
         let head =
-            "POST \(path) HTTP/1.1\r\nHost: \(self.host)\r\nAccept: application/json\r\n"
+            "\(method) \(path) HTTP/1.1\r\nHost: \(self.host)\r\nAccept: application/json\r\n"
             + "\(fields)Content-Type: \(contentType)\r\nContent-Length: \(body.count)\r\n\r\n"
         return Array(head.utf8) + body
     }

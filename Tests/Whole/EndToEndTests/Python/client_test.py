@@ -5,9 +5,13 @@ Ends with exit code 0 and the line "all steps passed", or with a traceback.
 """
 
 import asyncio
+import datetime
+import hashlib
+import io
 import os
 import sys
 import time
+import urllib.request
 from pathlib import Path
 
 from camunda_orchestration_sdk import CamundaAsyncClient, CamundaClient, NullLogger, WorkerConfig
@@ -15,6 +19,7 @@ from camunda_orchestration_sdk import errors
 from camunda_orchestration_sdk import models
 from camunda_orchestration_sdk.runtime.job_worker import JobError, JobFailure
 from camunda_orchestration_sdk.semantic_types import ProcessInstanceKey
+from camunda_orchestration_sdk.types import File
 
 EXAMPLES = Path(os.environ["THALWEG_EXAMPLES"])
 attempts: dict[str, int] = {}
@@ -241,6 +246,41 @@ async def check_errors(client) -> None:
     step("refusals came as the client's own errors")
 
 
+async def check_documents(client: CamundaAsyncClient) -> None:
+    def file(name: str, content: bytes) -> File:
+        return File(payload=io.BytesIO(content), file_name=name, mime_type="application/pdf")
+
+    content = os.urandom(5_000_000)
+    tomorrow = (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)).replace(microsecond=0)
+    given = {"expiresAt": tomorrow.isoformat(), "processInstanceKey": "7", "customProperties": {"by": "Zoë"}}
+    upload = models.CreateDocumentData(file=file("a.pdf", content), metadata=models.DocumentMetadata.from_dict(given))
+    made = await client.create_document(data=upload)
+    shown = made.metadata
+    assert (shown.size, shown.file_name, shown.content_type) == (len(content), "a.pdf", "application/pdf"), made
+    assert (shown.expires_at, shown.process_instance_key, shown.custom_properties["by"]) == (tomorrow, "7", "Zoë"), made
+    named = {"document_id": made.document_id, "store_id": made.store_id}
+    assert (await client.get_document(**named, content_hash=made.content_hash)).payload.read() == content
+    link = await client.create_document_link(**named, data=models.DocumentLinkRequest(time_to_live=600_000))
+    assert urllib.request.build_opener(urllib.request.ProxyHandler({})).open(link.url).read() == content
+    await client.delete_document(**named)
+    try:
+        await client.get_document(**named)
+        raise AssertionError("expected a deleted document to be gone")
+    except errors.NotFoundError:
+        pass
+
+    described = [{"fileName": "renamed.pdf"}, {"expiresAt": "2001-01-01T00:00:00+00:00"}]
+    several = models.CreateDocumentsData(
+        files=[file("b.pdf", b"one"), file("c.pdf", b"two")],
+        metadata_list=[models.DocumentMetadata.from_dict(item) for item in described],
+    )
+    batch = await client.create_documents(data=several)
+    (created,), (failed,) = batch.created_documents, batch.failed_documents
+    assert (created.metadata.file_name, created.content_hash) == ("renamed.pdf", hashlib.sha256(b"one").hexdigest())
+    assert (failed.file_name, failed.status) == ("c.pdf", 400), failed
+    step("documents were uploaded, downloaded, linked and deleted")
+
+
 async def check_settings(client: CamundaAsyncClient) -> None:
     creation = models.CreateClusterVariableRequest.from_dict({"name": "a@b", "value": {"n": 1}, "metadata": {"by": "x"}})
     await client.create_global_cluster_variable(data=creation)
@@ -310,6 +350,7 @@ async def main(model: str) -> None:
         await check_searches(client, deployment)
         await check_errors(client)
         await check_settings(client)
+        await check_documents(client)
         workers.cancel()
         await asyncio.gather(workers, return_exceptions=True)
 

@@ -99,7 +99,7 @@ def step(name, body=None, query=None, **parameters):
     return response.json() if response.content else None
 
 
-KNOWN = {"nodeId": 1, "tenantId": "a", "name": "a", "id": "a", "member": "a"}
+KNOWN = {"nodeId": 1, "tenantId": "a", "name": "a", "id": "a", "member": "a", "collection": "documents", "documentId": "a"}
 
 
 def existing(name):
@@ -157,6 +157,21 @@ def walk_as_runner():
             step(f"POST /thalweg/v1/jobs/{{jobKey}}/{action}", body, jobKey=job["jobKey"])
 
 
+def walk_objects():
+    step("PUT /thalweg/v1/collections/{collection}", {"keepVersions": 2})
+    file = ("a.txt", "a")
+    for name, path, more in [
+        ("PUT /thalweg/v1/objects/{collection}/{name}", "/thalweg/v1/objects/documents/a", {"json": {"a": 1}}),
+        ("POST /v2/documents", "/v2/documents", {"files": {"file": file}}),
+        ("POST /v2/documents/batch", "/v2/documents/batch", {"files": {"files": file}}),
+    ]:
+        stored = session.request(name.split()[0], URL + path, timeout=60, **more)
+        assert stored.ok, stored.text
+        OPERATIONS[name].Case(path_parameters=existing(name)).validate_response(stored, checks=CHECKS)
+        succeeded.add(name)
+    step("POST /v2/documents/{documentId}/links", {})
+
+
 def walk():
     """Every answer that has a schema, at least once."""
     trial = {"dryRun": "true"}
@@ -191,6 +206,7 @@ def walk():
     step("POST /thalweg/v1/schedules/{name}/backfill", {"from": "2020-01-01", "until": "2020-01-08"})
     step("POST /thalweg/v1/schedule-preview", {"name": "a"})
     walk_as_runner()
+    walk_objects()
     for name, operation in OPERATIONS.items():
         if name.startswith("GET") or name.endswith(("/search", "/statistics/element-instances")):
             send(operation.Case(path_parameters=existing(name)))

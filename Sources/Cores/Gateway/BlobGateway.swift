@@ -1,0 +1,43 @@
+package import Objects
+package import ProcessEngine
+
+/// Why the content of a large object cannot be stored or read.
+package enum BlobFailure: Error, Hashable, Sendable, CustomStringConvertible {
+    /// It may work later, or on another node.
+    case unavailable(String)
+    case diskFull(String)
+    /// All nodes that should have a chunk were asked, and none has a sound copy.
+    case lost(String)
+
+    package var description: String {
+        switch self {
+        case .unavailable(let reason), .diskFull(let reason), .lost(let reason): reason
+        }
+    }
+}
+
+/// Keeps the content of large objects, in chunks that never pass through the log. All calls throw `BlobFailure`.
+package protocol BlobGateway: Sendable {
+    /// - Parameter size: how many bytes will come, if that is known.
+    func beginUpload(size: Int64?) async throws -> any BlobUpload
+    /// The bytes of a chunk, checked against its name: this node's, or else another's.
+    func read(_ chunk: ChunkName) async throws -> [UInt8]
+    /// Sets aside the memory that the transfer of an object takes, for as long as the result lives.
+    func reserveMemory(size: Int64?) throws -> any Sendable
+}
+
+/// Stores the chunks of one or several objects, and keeps them from being collected until `end`.
+package protocol BlobUpload: Sendable {
+    var key: Key { get }
+    /// See `BlobRecord.grace`.
+    var grace: Int64 { get }
+
+    /// Returns when a quorum has every chunk on its disks.
+    ///
+    /// - Parameter next: gives the next chunk, or nil behind the last. What it throws is passed on.
+    func write(_ next: () async throws -> [UInt8]?) async throws -> [ChunkName]
+    /// To be called once, when the commands that name its chunks are answered.
+    ///
+    /// - Parameter isCommitted: false has the nodes look for garbage at once.
+    func end(isCommitted: Bool)
+}

@@ -1,0 +1,115 @@
+import Dispatch
+import Gateway
+import Objects
+import ProcessEngine
+import Records
+import StateStore
+import Synchronization
+
+/// Copies the chunks of objects into a backup's folder (decision 173).
+struct ChunkBackup: Sendable {
+    private let exchange: ChunkExchange
+    private let target: ChunkFolder
+    private let pace: CopyPace
+    /// Blobs get their keys in the order of their commits.
+    private var copiedThrough = Key(0)
+    private(set) var byteCount: Int64 = 0
+
+    init(_ base: NodeBase, folder: String, pace: CopyPace) {
+        exchange = ChunkExchange(base: base)
+        target = ChunkFolder(in: folder)
+        self.pace = pace
+    }
+
+    /// The blobs that are not copied yet, whether or not their objects are still there: a restore may go back to when
+    /// they were.
+    func list() async throws -> [BlobRecord] {
+        var blobs: [BlobRecord] = []
+        try await exchange.forEachRow(of: .blob, after: copiedThrough) { blobs.append(BlobRecord($0)) }
+        return blobs
+    }
+
+    mutating func catchUp() async throws { try await copy(list()) }
+
+    mutating func copy(_ blobs: [BlobRecord]) async throws {
+        let (exchange, target, pace) = (exchange, target, pace)
+        for blob in blobs {
+            for chunk in ChunkName.list(blob.chunks) where try await offload({ !target.has(chunk) }) {
+                try Task.checkCancellation()
+                guard let bytes = try await Self.read(chunk, of: blob, exchange) else { continue }
+                try await offload {
+                    try exchange.base.folder.checkReserve(writingTo: "\(target.path)/..")
+                    try target.write(bytes, as: chunk, keepsCached: false)
+                    try target.settle(chunk)
+                    try pace.copied(bytes.count, into: target.incoming)
+                }
+                byteCount += Int64(bytes.count)
+            }
+            copiedThrough = blob.key
+        }
+    }
+
+    /// - Returns: nil for what is lost of an object that is deleted, so that deleting it lets backups go on.
+    private static func read(_ chunk: ChunkName, of blob: BlobRecord, _ exchange: ChunkExchange) async throws
+        -> [UInt8]?
+    {
+        do {
+            return try await exchange.read(chunk)
+        } catch BlobFailure.lost(let reason) {
+            let queries = NodeQueries(placed: PlacedQueries(base: exchange.base))
+            guard try await queries.row(.object, key: blob.key, consistency: .linearizable) != nil else { return nil }
+            throw NodeFailure("\(reason); put the object \(await exchange.name(of: blob.key)) again, or delete it")
+        }
+    }
+}
+
+/// Brings the chunks that a restored state names into its data folder. Blocks.
+struct ChunkRestore {
+    /// Gives the sound bytes of a chunk, or nil.
+    let source: (ChunkName) throws -> [UInt8]?
+
+    init(from backup: BackupFolder) {
+        let folder = ChunkFolder(in: backup.path)
+        source = { if case .sound(let bytes) = try folder.read($0, keepsCached: false) { bytes } else { nil } }
+    }
+
+    /// For a recovery: from whichever survivor has them.
+    init(from exchange: ChunkExchange) {
+        source = { chunk in
+            let found = Mutex<[UInt8]?>(nil)
+            let done = DispatchSemaphore(value: 0)
+            Task {
+                let bytes = try? await exchange.read(chunk)
+                found.withLock { $0 = bytes }
+                done.signal()
+            }
+            done.wait()
+            return found.withLock { $0 }
+        }
+    }
+
+    /// - Returns: the objects of which something is missing or damaged.
+    func copy(for state: SQLiteState, into data: String, progress: Restore.Progress) throws -> [String] {
+        let target = ChunkFolder(in: data)
+        var (lost, last, count) = ([String](), Key?.none, 0)
+        while case let blobs = try state.rows(BlobRecord.self).scan(after: last, limit: 64), !blobs.isEmpty {
+            for blob in blobs where blob.expiresAt == nil {
+                var isWhole = true
+                for chunk in ChunkName.list(blob.chunks) where !target.has(chunk) {
+                    count += 1
+                    if count % 256 == 1 { progress("copying and checking the content of objects, chunk \(count)") }
+                    guard let bytes = try source(chunk) else {
+                        isWhole = false
+                        continue
+                    }
+                    try target.write(bytes, as: chunk, keepsCached: false)
+                    try target.settle(chunk)
+                }
+                guard !isWhole, let row = try state.rows(ObjectRecord.self).get(blob.key) else { continue }
+                lost.append("\(row.name.quoted), version \(row.version), of tenant '\(row.name.tenantID)'")
+            }
+            last = blobs.last?.key
+        }
+        return lost
+    }
+}

@@ -1,0 +1,71 @@
+import Gateway
+import Objects
+import ProcessEngine
+import Records
+
+/// What one node asks of another about chunks. Their bytes go over the bulk stream.
+enum ChunkRequest: Hashable, Sendable {
+    /// Fetch this from the sender. Answered once it is durable.
+    case hold(ChunkName, upload: Key)
+    /// Answered with those of which the receiver has no copy that it thinks sound.
+    case lacking([ChunkName])
+    /// There may be something to fetch or to collect.
+    case round
+    /// The receiver is to leave the cluster. Fails while it has chunks that a holder lacks.
+    case handOver
+
+    func write(to writer: inout ByteWriter) {
+        switch self {
+        case .hold(let chunk, let upload):
+            writer.write(UInt8(0))
+            writer.write(chunk.description)
+            writer.write(upload)
+        case .lacking(let chunks):
+            writer.write(UInt8(1))
+            writer.write(ChunkName.joined(chunks))
+        case .round: writer.write(UInt8(2))
+        case .handOver: writer.write(UInt8(3))
+        }
+    }
+
+    init(from reader: inout ByteReader) throws {
+        switch try reader.byte() {
+        case 0:
+            guard let chunk = ChunkName(try reader.string()) else {
+                throw DecodingFailure("Expected the name of a chunk, but got other text")
+            }
+            self = .hold(chunk, upload: try reader.key())
+        case 1: self = .lacking(ChunkName.list(try reader.string()))
+        case 2: self = .round
+        case 3: self = .handOver
+        case let other: throw DecodingFailure("Expected a request about chunks of kind 0 to 3, but got \(other)")
+        }
+    }
+
+    static func encode(_ answer: Result<[ChunkName], BlobFailure>) -> [UInt8] {
+        var writer = ByteWriter()
+        writer.write(ForwardedRequest.version)
+        let (kind, text): (UInt8, String) =
+            switch answer {
+            case .success(let chunks): (0, ChunkName.joined(chunks))
+            case .failure(.diskFull(let reason)): (1, reason)
+            case .failure(let other): (2, other.description)
+            }
+        writer.write(kind)
+        writer.write(text)
+        return writer.bytes
+    }
+
+    static func answer(decoding bytes: [UInt8]) throws -> Result<[ChunkName], BlobFailure> {
+        var reader = ByteReader(bytes)
+        try ForwardedRequest.checkVersion(of: "an answer", &reader)
+        let (kind, text) = (try reader.byte(), try reader.string())
+        return kind == 0 ? .success(ChunkName.list(text)) : .failure(kind == 1 ? .diskFull(text) : .unavailable(text))
+    }
+}
+
+extension BlobFailure {
+    init(_ error: any Error) {
+        self = error as? BlobFailure ?? .unavailable((error as? QueryError)?.reason ?? "\(error)")
+    }
+}

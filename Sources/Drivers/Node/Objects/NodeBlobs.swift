@@ -1,0 +1,133 @@
+package import Gateway
+import Identifiers
+package import Objects
+import Outcomes
+import ProcessEngine
+import Synchronization
+
+/// Stores and reads the content of large objects for clients.
+package struct NodeBlobs: BlobGateway {
+    let exchange: ChunkExchange
+    let commands: NodeCommands
+
+    package func beginUpload(size: Int64?) async throws -> any BlobUpload {
+        try await offload { try exchange.store.checkSpace(for: size ?? 1) }
+        let outcome = await commands.submit(Command(BeginUpload()), options: RequestOptions())
+        switch outcome {
+        case .answered(.made(let key, _)): return NodeUpload(key, self)
+        case .refused(let reason), .unknown(let reason, _): throw BlobFailure.unavailable(reason)
+        default: throw BlobFailure.unavailable("Expected to begin an upload, but got \(outcome)")
+        }
+    }
+
+    package func read(_ chunk: ChunkName) async throws -> [UInt8] {
+        do {
+            return try await exchange.read(chunk)
+        } catch {
+            // The keeper raises the alarm.
+            exchange.store.wantRound()
+            throw BlobFailure(error)
+        }
+    }
+
+    package func reserveMemory(size: Int64?) throws -> any Sendable { try exchange.store.reserveMemory(size: size) }
+}
+
+/// Each chunk is written here, and the other holders fetch it from here (decision 172).
+private final class NodeUpload: BlobUpload {
+    private struct Progress {
+        /// Requests to hold a chunk that are not answered yet. A quorum does not wait for them.
+        var open = 0
+        /// Who has failed to hold one.
+        var behind: Set<NodeID> = []
+    }
+
+    let key: Key
+    private let blobs: NodeBlobs
+    private let renewal: Task<Void, Never>
+    private let progress = Mutex(Progress())
+
+    private var exchange: ChunkExchange { blobs.exchange }
+    var grace: Int64 { exchange.base.configuration.objectGrace.milliseconds }
+
+    init(_ key: Key, _ blobs: NodeBlobs) {
+        self.key = key
+        self.blobs = blobs
+        renewal = Task.detached {
+            while (try? await Task.sleep(for: .milliseconds(UploadRecord.lease / 6))) != nil {
+                _ = await blobs.commands.submit(Command(RenewUpload(key)), options: RequestOptions())
+            }
+        }
+    }
+
+    deinit { renewal.cancel() }
+
+    func write(_ next: () async throws -> [UInt8]?) async throws -> [ChunkName] {
+        try await withThrowingTaskGroup(of: (place: Int, name: ChunkName).self) { tasks in
+            var (stored, count) = ([(place: Int, name: ChunkName)](), 0)
+            while let bytes = try await next() {
+                tasks.addTask { [count] in (count, try await self.store(bytes)) }
+                count += 1
+                if count - stored.count >= ChunkStore.window, let one = try await tasks.next() { stored.append(one) }
+            }
+            for try await one in tasks { stored.append(one) }
+            return stored.sorted { $0.place < $1.place }.map(\.name)
+        }
+    }
+
+    private func store(_ bytes: [UInt8]) async throws -> ChunkName {
+        let (store, node, key) = (exchange.store, exchange.base.node, key)
+        let chunk = try await offload {
+            let chunk = ChunkName(of: bytes)
+            store.pins.withLock { $0.pin(chunk, for: key) }
+            if try !store.confirm(chunk) { try store.write(bytes, as: chunk) }
+            return chunk
+        }
+        let holders = exchange.holders
+        let others = holders.all.filter { $0 != node }
+        let (answers, collector) = AsyncStream.makeStream(of: (NodeID, BlobFailure?).self)
+        progress.withLock { $0.open += others.count }
+        for other in others { Task.detached { collector.yield((other, await self.offer(chunk, to: other))) } }
+
+        var (having, failures) = (Set([node]), [(node: NodeID, failure: BlobFailure)]())
+        var pending = answers.prefix(others.count).makeAsyncIterator()
+        while !holders.isQuorum(having) {
+            guard let (other, failure) = await pending.next() else { throw Self.noQuorum(failures) }
+            if let failure { failures.append((other, failure)) } else { having.insert(other) }
+        }
+        return chunk
+    }
+
+    /// - Returns: why the node does not have it; nil if it does.
+    private func offer(_ chunk: ChunkName, to node: NodeID) async -> BlobFailure? {
+        defer { progress.withLock { $0.open -= 1 } }
+        do {
+            try await exchange.ask(.hold(chunk, upload: key), of: node, timeout: .seconds(60))
+            return nil
+        } catch {
+            progress.withLock { _ = $0.behind.insert(node) }
+            return BlobFailure(error)
+        }
+    }
+
+    private static func noQuorum(_ failures: [(node: NodeID, failure: BlobFailure)]) -> BlobFailure {
+        for case (_, .diskFull(let reason)) in failures { return .diskFull(reason) }
+        let reasons = failures.map { "node \($0.node): \($0.failure)" }.joined(separator: "; ")
+        return .unavailable(
+            "Expected a majority of the nodes to store the object, but too few did (\(reasons)); nothing was stored"
+        )
+    }
+
+    func end(isCommitted: Bool) {
+        renewal.cancel()
+        Task.detached { [self] in
+            // Slow nodes still fetch from this one, and would pin what the rounds below are to collect.
+            while progress.withLock({ $0.open }) > 0 { try? await Task.sleep(for: .milliseconds(20)) }
+            // If this fails, the lease runs out.
+            _ = await blobs.commands.submit(Command(EndUpload(key)), options: RequestOptions())
+            let behind =
+                isCommitted ? progress.withLock { $0.behind } : Set(exchange.holders.all + [exchange.base.node])
+            for node in behind { _ = try? await exchange.ask(.round, of: node) }
+        }
+    }
+}

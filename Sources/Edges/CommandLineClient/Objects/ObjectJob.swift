@@ -1,0 +1,179 @@
+import BuiltInJobs
+import JSON
+import ProcessKit
+import Synchronization
+
+/// The built-in job `thalweg:object`. Whatever it is told, it stays in the tenant of its job.
+struct ObjectJob {
+    private static let resultBytes = 2 << 20
+    private static let arguments = [
+        "put": "name value text path contentType metadata timeToLive ifMatch overwrite",
+        "get": "name version document saveTo overwrite", "query": "filter sort limit",
+        "delete": "name version document",
+    ]
+
+    private let action: String
+    private let with: JobArguments
+    private let cluster: ClusterJobs
+    private let files: JobFiles
+    private var address: ObjectAddress
+    /// Of the version that a reference stands for.
+    private var contentHash: String?
+
+    init(_ value: JSONValue, _ cluster: ClusterJobs, files: JobFiles) throws {
+        let all = try JobArguments(value, names: nil)
+        _ = try all.required("action")
+        self.action = try all.word("action", of: "put", "get", "query", "delete")
+        self.with = try JobArguments(value, names: "action collection \(Self.arguments[self.action] ?? "")")
+        (self.cluster, self.files) = (cluster, files)
+        self.address = ObjectAddress(collection: "", tenantID: cluster.job.tenantID)
+        if let document = try self.with.object("document", names: nil) {
+            let store = try document.required("storeId").split(separator: "@", omittingEmptySubsequences: false)
+            guard store.dropFirst().allSatisfy({ $0 == cluster.job.tenantID }) else {
+                throw JobFailure.invalid("Expected a document of the job's tenant, but got one of another")
+            }
+            (self.address.collection, self.address.name) = (String(store[0]), try document.required("documentId"))
+            self.contentHash = try document.text("contentHash")
+        } else {
+            self.address.collection = try self.with.required("collection")
+            guard self.action != "query" else { return }
+            self.address.name = try self.with.scalar("name") ?? ""
+            guard !self.address.name.isEmpty else { throw self.with.mismatch("name", expected: "a name") }
+        }
+    }
+
+    func run() async throws -> JSONValue {
+        do {
+            let result =
+                switch self.action {
+                case "put": try await self.put()
+                case "get": try await self.get()
+                case "query": try await self.query()
+                default: try await self.delete()
+                }
+            guard result.serialized().count <= Self.resultBytes else { throw Self.tooLarge }
+            return result
+        } catch let failure as ClientFailure {
+            let codes = [404: "NOT_FOUND", 412: "CONFLICT", 507: "DISK_FULL"]
+            let isPassing = failure.status == 507 || failure.code == .usage || ReportPolicy.isPassing(failure)
+            let code =
+                failure.status.flatMap { codes[$0] }
+                ?? (failure.code == .usage ? "FILE" : isPassing ? "UNAVAILABLE" : "REFUSED")
+            throw JobFailure(code, failure.message, isFinal: !isPassing)
+        }
+    }
+
+    private static let tooLarge = JobFailure(
+        "TOO_LARGE",
+        "Expected a result of at most 2 MiB, but got more; use 'saveTo', or a lower 'limit'",
+        isFinal: true
+    )
+
+    private var overwrites: Bool {
+        get throws {
+            guard let given = self.with["overwrite"] else { return true }
+            guard let flag = given.boolValue else { throw self.with.mismatch("overwrite", expected: "true or false") }
+            return flag
+        }
+    }
+
+    private var version: String? {
+        get throws { try self.with.integer("version", in: 1...Int.max).map { String($0) } }
+    }
+
+    private func put() async throws -> JSONValue {
+        let (job, path, text) = (self.cluster.job, try self.with.text("path"), try self.with.text("text"))
+        guard ["value", "text", "path"].count(where: { self.with[$0] != nil }) == 1 else {
+            throw JobFailure.invalid("Expected exactly one of value, text and path in 'with'")
+        }
+        let usual =
+            path.map(ObjectTransfer.contentType) ?? (text == nil ? "application/json" : "text/plain; charset=utf-8")
+        let terms = ObjectTransfer.Terms(
+            contentType: try self.with.text("contentType") ?? usual,
+            metadata: self.with["metadata"],
+            ifMatch: try self.with.scalar("ifMatch"),
+            overwrites: try self.overwrites
+        )
+        var request = self.address.request(
+            .put,
+            query: [
+                "timeToLive": try ClusterJobs.duration("timeToLive", in: self.with).map { "\($0.wholeMilliseconds)" },
+                "fileName": path?.split(separator: "/").last.map(String.init), "processDefinitionId": job.processID,
+                "processInstanceKey": job.processInstanceKey,
+            ]
+        )
+        // A later attempt gets the version that an earlier one has made.
+        request.idempotencyKey = "built-in:\(self.cluster.attempt.idempotencyKey)"
+        let transfer = ObjectTransfer(self.cluster.connection)
+        if let path { return try await self.files.reading(path) { try await transfer.put(request, terms, from: $0) } }
+        let bytes = text.map { Array($0.utf8) } ?? self.with["value"]?.serialized() ?? []
+        return try await transfer.put(request, terms, bytes: bytes)
+    }
+
+    /// All of the version that is meant but its content.
+    private func describe() async throws -> JSONValue {
+        let connection = self.cluster.connection
+        let latest = try await connection.send(
+            self.address.request(.get, "/metadata", query: ["version": try self.version])
+        )
+        guard let contentHash, contentHash != latest.text("contentHash") else { return latest }
+        var search = SearchRequest(collection: "/objects", subject: "objects", sortField: "version", isDescending: true)
+        search.root = APIRequest.ownRoot
+        search.filter = JSONFields(texts: [
+            "tenantId": self.address.tenantID, "collection": self.address.collection, "name": self.address.name,
+            "contentHash": contentHash,
+        ])
+        guard let older = try SearchPage(await connection.send(search.page(limit: 1))).items.first else {
+            throw JobFailure("NOT_FOUND", "the version that the reference stands for is no longer kept", isFinal: true)
+        }
+        return try await connection.send(
+            self.address.request(.get, "/metadata", query: ["version": older.digits("version")])
+        )
+    }
+
+    private func get() async throws -> JSONValue {
+        let object = try await self.describe()
+        var result = object.objectValue ?? JSONObject()
+        let (transfer, fields) = (
+            ObjectTransfer(self.cluster.connection), [("if-match", "\"\(object.text("objectKey"))\"")]
+        )
+        let request = self.address.request(.get, query: ["version": object.digits("version")])
+        if let path = try self.with.text("saveTo") {
+            let (draft, overwrites) = (try await self.files.draft(path, self.cluster.attempt), try self.overwrites)
+            try await transfer.get(request, fields: fields) { try draft.write($0) }
+            try await onOwnThread { try draft.commit(overwrites: overwrites) }
+            result.set("path", .string(path))
+            return .object(result)
+        }
+        guard object.member("size")?.integerValue ?? 0 <= Self.resultBytes else { throw Self.tooLarge }
+        let content = Mutex<[UInt8]>([])
+        try await transfer.get(request, fields: fields) { piece in content.withLock { $0 += piece } }
+        let (bytes, type) = (content.withLock { $0 }, object.text("contentType").prefix { $0 != ";" })
+        let parsed = type.lowercased().hasSuffix("json") ? try? JSONParser.parse(bytes) : nil
+        guard let value = parsed ?? String(validating: bytes, as: UTF8.self).map({ .string($0) }) else {
+            throw JobFailure("BAD_CONTENT", "Expected JSON or text, but got other bytes; use 'saveTo'", isFinal: true)
+        }
+        result.set("value", value)
+        return .object(result)
+    }
+
+    private func query() async throws -> JSONValue {
+        var body = JSONFields()
+        (body["filter"], body["sort"]) = (self.with["filter"], self.with["sort"])
+        body["page"] = JSONValue(members: ["limit": .integer(try self.with.integer("limit", in: 1...10_000) ?? 100)])
+        let page = try SearchPage(
+            await self.cluster.connection.send(self.address.request(.post, "/search", body: body))
+        )
+        return JSONValue(members: ["items": .array(page.items), "totalItems": .integer(page.totalItems)])
+    }
+
+    /// What is not there counts as deleted: an earlier attempt may have done it.
+    private func delete() async throws -> JSONValue {
+        do {
+            try await self.cluster.connection.send(self.address.request(.delete, query: ["version": try self.version]))
+            return JSONValue(members: ["deleted": .bool(true)])
+        } catch let failure as ClientFailure where failure.status == 404 {
+            return JSONValue(members: ["deleted": .bool(false)])
+        }
+    }
+}

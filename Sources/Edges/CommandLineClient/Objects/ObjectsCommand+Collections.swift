@@ -1,0 +1,169 @@
+import ArgumentParser
+import JSON
+
+/// What concerns a collection as a whole.
+extension ObjectsCommand {
+    private static func search(_ collection: String, sortedBy field: String, in session: Session) -> SearchRequest {
+        var search = SearchRequest(
+            collection: "/\(collection)",
+            subject: collection,
+            sortField: field,
+            root: APIRequest.ownRoot
+        )
+        search.filter["tenantId"] = session.connection.tenant.map { .string($0) }
+        return search
+    }
+
+    private static func count(_ name: String, of item: JSONValue) -> String {
+        TerminalText.grouped(item.member(name)?.integerValue ?? 0)
+    }
+
+    struct Collections: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List collections.")
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let format = ListFormat(
+                emptyText: "no collections; store something with: thalweg objects put",
+                columns: [
+                    .key("NAME"), .text("TENANT").dropped(1), .number("OBJECTS"), .number("BYTES"),
+                    .number("VERSIONS KEPT").dropped(2), .message("INDEXES"),
+                ],
+                cells: { item in
+                    [item.text("name"), item.text("tenantId")]
+                        + ["objectCount", "byteCount", "keepVersions"].map { ObjectsCommand.count($0, of: item) }
+                        + [(item.member("indexes")?.arrayValue ?? []).compactMap(\.stringValue).joined(separator: ", ")]
+                }
+            )
+            try await self.common.perform { session in
+                let search = ObjectsCommand.search("collections", sortedBy: "name", in: session)
+                try await session.list(search, options: self.list, format: format)
+            }
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the objects of a collection.")
+
+        @Argument(help: "COLLECTION, or COLLECTION/PREFIX for those whose names begin so.")
+        var collection: String
+
+        @Flag(name: .customLong("versions"), help: "Older versions, too.")
+        var showsVersions = false
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let format = ListFormat(
+                emptyText: "no objects",
+                columns: [
+                    .key("NAME"), .number("VERSION"), .number("BYTES"), .text("TYPE").dropped(3), .time("STORED"),
+                    .time("EXPIRES").dropped(2), .text("TENANT").dropped(1),
+                ],
+                cells: { item in
+                    [
+                        item.text("name"), item.digits("version"), ObjectsCommand.count("size", of: item),
+                        item.text("contentType"),
+                    ]
+                        + ["createdAt", "expiresAt"].map { TerminalText.timestamp(item.text($0)) } + [
+                            item.text("tenantId")
+                        ]
+                }
+            )
+            try await self.common.perform { session in
+                let address = try ObjectsCommand.address(self.collection, needsName: false, in: session)
+                var search = ObjectsCommand.search("objects", sortedBy: "name", in: session)
+                search.filter["collection"] = .string(address.collection)
+                search.filter["isLatest"] = self.showsVersions ? nil : .bool(true)
+                let prefix = address.name.map { "*?\\".contains($0) ? "\\\($0)" : String($0) }.joined()
+                search.filter["name"] = prefix.isEmpty ? nil : JSONValue(members: ["$like": .string(prefix + "*")])
+                try await session.list(search, options: self.list, format: format)
+            }
+        }
+    }
+
+    struct Query: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Find JSON objects by the fields that their collection has indexes for."
+        )
+
+        @Argument(help: "The collection.")
+        var collection: String
+
+        @Option(help: ArgumentHelp(#"Like {"customer.id": 7, "total": {"$gte": 100}}."#, valueName: "json"))
+        var filter = "{}"
+
+        @Option(help: ArgumentHelp("Order by this field.", valueName: "path"))
+        var sort: String?
+
+        @Flag(name: .customLong("descending"), help: "The greatest first.")
+        var isDescending = false
+
+        @OptionGroup var list: ListOptions
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let format = ListFormat(
+                emptyText: "no object matches",
+                columns: [.key("NAME"), .number("VERSION"), .message("VALUE")],
+                cells: { [$0.text("name"), $0.digits("version"), $0.member("value")?.compactText ?? ""] }
+            )
+            try await self.common.perform { session in
+                let path = "/collections/" + self.collection.utf8.map(APIRequest.encoded).joined()
+                var search = SearchRequest(
+                    collection: path,
+                    subject: "objects",
+                    sortField: self.sort,
+                    root: APIRequest.ownRoot
+                )
+                (search.isDescending, search.tenantID) = (self.isDescending, session.connection.tenant)
+                for member in try JSONText.object(Array(self.filter.utf8), from: "--filter").objectValue?.members ?? []
+                {
+                    search.filter[member.key] = member.value
+                }
+                try await session.list(search, options: self.list, format: format)
+            }
+        }
+    }
+
+    struct Configure: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a collection, or replace all of its settings."
+        )
+
+        @Argument(help: "The collection.")
+        var collection: String
+
+        @Option(help: ArgumentHelp("A field that queries may use, like customer.id; up to 8 times.", valueName: "path"))
+        var index: [String] = []
+
+        @Option(help: ArgumentHelp("Versions of each object, the latest included: 1 to 100.", valueName: "count"))
+        var keepVersions = 10
+
+        @Option(
+            help: ArgumentHelp("Delete new objects after this time.", valueName: "duration"),
+            transform: DurationArgument.argument
+        )
+        var timeToLive: DurationArgument?
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                var body = JSONFields()
+                (body["indexes"], body["keepVersions"]) = (
+                    .array(self.index.map { .string($0) }), .integer(self.keepVersions)
+                )
+                body["timeToLive"] = self.timeToLive.map { .int($0.milliseconds) }
+                let address = ObjectAddress(collection: self.collection, tenantID: session.connection.tenant)
+                try await session.change(
+                    address.request(.put, body: body),
+                    saying: "collection \(self.collection) saved"
+                )
+            }
+        }
+    }
+}

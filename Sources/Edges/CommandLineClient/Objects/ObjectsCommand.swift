@@ -1,0 +1,238 @@
+import ArgumentParser
+import Glibc
+import JSON
+
+/// `objects`: the store for documents and data.
+struct ObjectsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "objects",
+        abstract: "Store, fetch and query files and JSON objects.",
+        discussion: """
+            An object is named COLLECTION/NAME. A collection is made by the first object in it.
+
+            Examples:
+              thalweg objects put invoices/2027-001.pdf invoice.pdf
+              thalweg objects get invoices/2027-001.pdf --output copy.pdf
+              thalweg objects configure orders --index customer.id --index total
+              thalweg objects query orders --filter '{"total": {"$gt": 100}}' --sort total
+            """,
+        subcommands: [
+            Collections.self, List.self, Put.self, Get.self, Show.self, Delete.self, Query.self, Configure.self,
+        ],
+        defaultSubcommand: Collections.self
+    )
+
+    static func address(_ text: String, needsName: Bool = true, in session: Session) throws(ClientFailure)
+        -> ObjectAddress
+    {
+        let name = String(text.drop { $0 != "/" }.dropFirst())
+        guard !name.isEmpty || !needsName, text.first ?? "/" != "/" else {
+            throw .usage("Expected COLLECTION/NAME, but got '\(text)'")
+        }
+        return ObjectAddress(
+            collection: String(text.prefix { $0 != "/" }),
+            name: name,
+            tenantID: session.connection.tenant
+        )
+    }
+
+    private static func summary(_ object: JSONValue) -> String {
+        let size = TerminalText.grouped(object.member("size")?.integerValue ?? 0)
+        return TerminalText.sanitized(
+            "\(object.text("collection"))/\(object.text("name")): version \(object.digits("version")), \(size) bytes, "
+                + "ETag \(object.text("objectKey"))"
+        )
+    }
+
+    struct Put: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Store a file as a new version of an object.")
+
+        @Argument(help: "COLLECTION/NAME.")
+        var object: String
+
+        @Argument(help: "Up to 5 GiB; - is standard input.", completion: .file())
+        var file: String
+
+        @Option(help: "The content type. Default: by the ending of the file, or else of the name.")
+        var type: String?
+
+        @Option(help: ArgumentHelp("A JSON object that is kept beside the content.", valueName: "json"))
+        var metadata: String?
+
+        @Option(
+            help: ArgumentHelp("Delete it after this time.", valueName: "duration"),
+            transform: DurationArgument.argument
+        )
+        var timeToLive: DurationArgument?
+
+        @Option(help: ArgumentHelp("Only if this is the ETag of its latest version.", valueName: "etag"))
+        var ifMatch: String?
+
+        @Flag(name: .customLong("new"), help: "Only if there is no such object yet.")
+        var isNew = false
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let (address, isPiped) = (try ObjectsCommand.address(self.object, in: session), self.file == "-")
+                let terms = ObjectTransfer.Terms(
+                    contentType: self.type ?? ObjectTransfer.contentType(ofFile: isPiped ? address.name : self.file),
+                    metadata: try self.metadata.map { try JSONText.object(Array($0.utf8), from: "--metadata") },
+                    ifMatch: self.ifMatch,
+                    overwrites: !self.isNew
+                )
+                let descriptor = isPiped ? dup(STDIN_FILENO) : open(self.file, O_RDONLY | O_CLOEXEC)
+                guard descriptor >= 0 else { throw ClientFailure.file("read", self.file) }
+                defer { close(descriptor) }
+                let request = address.request(
+                    .put,
+                    query: [
+                        "timeToLive": self.timeToLive.map { "\($0.milliseconds)" },
+                        "fileName": isPiped ? nil : self.file.split(separator: "/").last.map(String.init),
+                    ]
+                )
+                let transfer = ObjectTransfer(session.connection)
+                let stored = try await session.withProgress({ "sent \(transfer.progress)" }) {
+                    try await transfer.put(request, terms, from: descriptor)
+                }
+                try session.show(stored) { ["stored " + ObjectsCommand.summary(stored)] }
+            }
+        }
+    }
+
+    struct Get: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Write the content of an object to standard output or a file."
+        )
+
+        @Argument(help: "COLLECTION/NAME.")
+        var object: String
+
+        @Option(
+            name: [.short, .long],
+            help: ArgumentHelp("It appears only when it is whole.", valueName: "file"),
+            completion: .file()
+        )
+        var output: String?
+
+        @Option(name: .customLong("at"), help: ArgumentHelp("An older version.", valueName: "version"))
+        var version: Int?
+
+        @Option(
+            help: ArgumentHelp("Only these bytes, counted from 0: 0-99, or 100- for the rest.", valueName: "from-to")
+        )
+        var range: String?
+
+        @OptionGroup var common: CommonOptions
+
+        func validate() throws {
+            guard let range else { return }
+            let ends = range.split(separator: "-", omittingEmptySubsequences: false)
+            guard ends.count == 2, let first = Int(ends[0]), first <= (ends[1].isEmpty ? .max : Int(ends[1]) ?? -1)
+            else {
+                throw ValidationError("Expected a --range like 0-99 or 100-, but got '\(range)'")
+            }
+        }
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let request = try ObjectsCommand.address(self.object, in: session)
+                    .request(.get, query: ["version": self.version.map { String($0) }])
+                guard let output else {
+                    return try await self.fetch(request, into: STDOUT_FILENO, "the output", session)
+                }
+                var facts = stat()
+                // A device or a pipe must not be replaced by a file.
+                let isPlain = stat(output, &facts) != 0 || facts.st_mode & S_IFMT == S_IFREG
+                let draft = isPlain ? "\(output).\(getpid()).part" : output
+                let descriptor = open(draft, O_WRONLY | O_CLOEXEC | (isPlain ? O_CREAT | O_EXCL : 0), 0o666)
+                guard descriptor >= 0 else { throw ClientFailure.file("write", output) }
+                defer {
+                    close(descriptor)
+                    if isPlain { unlink(draft) }
+                }
+                try await self.fetch(request, into: descriptor, output, session)
+                guard !isPlain || rename(draft, output) == 0 else { throw ClientFailure.file("write", output) }
+                try session.show(JSONFields(texts: ["path": output]).value) {
+                    [TerminalText.sanitized("wrote \(output)")]
+                }
+            }
+        }
+
+        private func fetch(_ request: APIRequest, into descriptor: Int32, _ name: String, _ session: Session)
+            async throws
+        {
+            let transfer = ObjectTransfer(session.connection)
+            try await session.withProgress({ "got \(transfer.progress)" }, isQuiet: isatty(descriptor) == 1) {
+                try await transfer.get(request, fields: self.range.map { [("range", "bytes=\($0)")] } ?? []) { piece in
+                    var rest = piece[...]
+                    while !rest.isEmpty {
+                        let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+                        if count < 0, errno == EPIPE { throw ClientFailure(code: .outputClosed, message: "") }
+                        guard count >= 0 || errno == EINTR else { throw ClientFailure.file("write", name) }
+                        rest = rest.dropFirst(max(0, count))
+                    }
+                }
+            }
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show what is known of an object. With --json, 'document' is its reference for variables."
+        )
+
+        @Argument(help: "COLLECTION/NAME.")
+        var object: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let address = try ObjectsCommand.address(self.object, in: session)
+                let object = try await session.connection.send(address.request(.get, "/metadata"))
+                let names = [
+                    "contentType", "contentHash", "createdAt", "expiresAt", "fileName", "processInstanceKey",
+                    "metadata",
+                ]
+                try session.show(object) {
+                    [ObjectsCommand.summary(object)]
+                        + names.compactMap { name in
+                            guard let value = object.member(name), !value.isNull else { return nil }
+                            return TerminalText.sanitized("  \(name): \(value.stringValue ?? value.compactText)")
+                        }
+                }
+            }
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Delete an object with all its versions, or a collection that is empty."
+        )
+
+        @Argument(help: "COLLECTION/NAME, or COLLECTION.")
+        var object: String
+
+        @Option(name: .customLong("at"), help: ArgumentHelp("Only this older version.", valueName: "version"))
+        var version: Int?
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await self.common.perform { session in
+                let request = try ObjectsCommand.address(self.object, needsName: false, in: session)
+                    .request(.delete, query: ["version": self.version.map { String($0) }])
+                let version = self.version.map { "version \($0) of " } ?? ""
+                try await session.change(request, saying: "\(version)\(request.subject) deleted")
+            }
+        }
+    }
+}
+
+extension ClientFailure {
+    fileprivate static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> ClientFailure {
+        .usage("cannot \(verb) \(path): \(SystemText.description(of: number))")
+    }
+}

@@ -1,0 +1,128 @@
+import Glibc
+import NIOCore
+
+/// Bytes that are read once, from the first to the last.
+protocol ByteSource: AnyObject {
+    /// Appends until there are so many; fewer only at the end.
+    func fill(_ bytes: inout [UInt8], to count: Int) async throws
+}
+
+/// The body of a request to a route with `BodyUse.stream`, whether it was collected or is still coming.
+final class BodyReader: ByteSource {
+    private let pipe: BodyPipe?
+    private var pieces: ArraySlice<ByteBuffer>
+
+    init(_ request: Request) {
+        self.pipe = request.pipe
+        self.pieces = request.pipe == nil ? [ByteBuffer(bytes: request.body)] : []
+    }
+
+    func fill(_ bytes: inout [UInt8], to count: Int) async throws {
+        while bytes.count < count {
+            if self.pieces.isEmpty { self.pieces = try await self.pipe?.next()[...] ?? [] }
+            guard !self.pieces.isEmpty else { return }
+            let first = self.pieces.startIndex
+            self.pieces[first].readWithUnsafeReadableBytes { piece in
+                let taken = UnsafeRawBufferPointer(rebasing: piece.prefix(count - bytes.count))
+                bytes.append(contentsOf: taken.assumingMemoryBound(to: UInt8.self))
+                return taken.count
+            }
+            if self.pieces[first].readableBytes == 0 { self.pieces.removeFirst() }
+        }
+    }
+}
+
+/// Reads a `multipart/form-data` body part by part, with no part whole in memory. As a source it gives the present one.
+final class PartReader: ByteSource {
+    struct Head {
+        var name = ""
+        var fileName: String?
+        var contentType: String?
+    }
+
+    private static let windowBytes = 256 << 10
+    private static let headBytes = 8 << 10
+    private static let lineEnd: [UInt8] = [0x0D, 0x0A]
+
+    private let source: any ByteSource
+    private let delimiter: [UInt8]
+    /// The first delimiter needs no line before it.
+    private var window = PartReader.lineEnd
+    private var position = 0
+    private var isAtDelimiter = false
+
+    init(_ source: any ByteSource, contentType: String?) throws(Problem) {
+        self.source = source
+        self.delimiter = Self.lineEnd + Array("--\(try MultipartBody.boundary(contentType))".utf8)
+    }
+
+    /// Goes on to the next part; nil behind the last. The one before must have been read to its end.
+    func next() async throws -> Head? {
+        var preamble: [UInt8] = []
+        try await self.fill(&preamble, to: Self.headBytes)
+        guard self.isAtDelimiter else { throw Problem.invalid("Expected a multipart boundary, but got other bytes") }
+        try await self.load(Self.headBytes)
+        self.position += self.delimiter.count
+        if self.window[self.position...].starts(with: "--".utf8) { return nil }
+        guard let end = self.find(Self.lineEnd + Self.lineEnd), end - self.position <= Self.headBytes else {
+            throw Problem.invalid("Expected an empty line behind at most \(Self.headBytes) bytes of a part's header")
+        }
+        var head = Head()
+        for line in self.window[self.position..<end].split(whereSeparator: Self.lineEnd.contains) {
+            let field = String(decoding: line, as: UTF8.self).split(separator: ":", maxSplits: 1)
+            guard field.count == 2 else { continue }
+            if field[0].lowercased() == "content-type" { head.contentType = String(field[1].drop { $0 == " " }) }
+            guard field[0].lowercased() == "content-disposition" else { continue }
+            let parameters = HeaderValue(String(field[1])).parameters
+            head.name = parameters.first { $0.name == "name" }?.value ?? ""
+            head.fileName = parameters.first { $0.name == "filename" }?.value
+        }
+        (self.position, self.isAtDelimiter) = (end + 4, false)
+        return head
+    }
+
+    func fill(_ bytes: inout [UInt8], to count: Int) async throws {
+        while bytes.count < count, !self.isAtDelimiter {
+            try await self.load(self.delimiter.count)
+            let found = self.find(self.delimiter)
+            // The end of the window may be the beginning of a delimiter.
+            let end = found ?? self.window.count - self.delimiter.count + 1
+            guard found != nil || end > self.position else {
+                throw Problem.invalid("Expected the multipart boundary behind a part, but got the end of the body")
+            }
+            let taken = min(end - self.position, count - bytes.count)
+            bytes += self.window[self.position..<self.position + taken]
+            self.position += taken
+            self.isAtDelimiter = self.position == found
+        }
+    }
+
+    /// Reads what is behind the last part.
+    func finish() async throws {
+        var epilogue: [UInt8] = []
+        try await self.source.fill(&epilogue, to: Self.headBytes)
+    }
+
+    /// Has so many bytes in the window, unless the body ends before.
+    private func load(_ count: Int) async throws {
+        guard self.window.count - self.position < count else { return }
+        var window = Array(self.window[self.position...])
+        try await self.source.fill(&window, to: Self.windowBytes)
+        (self.window, self.position) = (window, 0)
+    }
+
+    private func find(_ wanted: [UInt8]) -> Int? {
+        self.window.withUnsafeBytes { window in
+            guard let start = window.baseAddress else { return nil }
+            var place = self.position
+            while window.count - place >= wanted.count,
+                let hit = memchr(start + place, Int32(wanted[0]), window.count - place - wanted.count + 1)
+            {
+                place = UnsafeRawPointer(hit) - start
+                if memcmp(hit, wanted, wanted.count) == 0 { return place }
+                place += 1
+            }
+            return nil
+        }
+    }
+}

@@ -1,0 +1,139 @@
+import Authentication
+import Gateway
+import JSON
+import Objects
+import ProcessEngine
+
+/// Takes in the objects of one request: small ones go into their commands, large ones to the nodes' disks.
+final class ObjectIntake {
+    private let call: Call
+    private let tenantID: String
+    /// Of the whole request, if it says so.
+    private let announced: Int64?
+    private var upload: (any BlobUpload)?
+    /// Memory, and a place among the requests that may take long.
+    private var reservations: [any Sendable] = []
+    private var uncommitted = 0
+    private var unadmittedBytes: Int64
+
+    /// Refuses before a byte is read what will be refused anyway.
+    init(_ call: Call, collection: String, tenantID: String) async throws {
+        (self.call, self.tenantID) = (call, tenantID)
+        self.announced = call.request.header("Content-Length").flatMap { Int64($0) }
+        self.unadmittedBytes = -(self.announced ?? 0)
+        try call.authorize(.createObject, on: collection, tenantID: tenantID)
+        // With room for what a form has around its file.
+        guard self.announced ?? 0 <= ObjectLimits.objectBytes + (1 << 20) else { throw Self.tooLarge }
+        try await call.checkQuota(of: tenantID, startsInstance: false, bytes: self.announced ?? 1)
+        if call.request.pipe != nil {
+            self.reservations = try call.reserveTransfer(size: self.announced ?? Self.smallBytes)
+        }
+    }
+
+    deinit { self.upload?.end(isCommitted: self.uncommitted == 0) }
+
+    /// What a body of unknown length takes until it turns out to be large.
+    private static let smallBytes: Int64 = 1 << 20
+    private static let tooLarge = Problem.tooLarge(limit: Int(ObjectLimits.objectBytes))
+
+    /// Reads one object to its end.
+    ///
+    /// - Parameter isStrict: whether what is called JSON and is none is refused; otherwise it is kept as bytes.
+    func read(_ source: any ByteSource, contentType: String?, isStrict: Bool) async throws -> StoreObject {
+        var command = StoreObject(.blank)
+        command.draft.contentType = try Self.checked(contentType: contentType)
+        command.draft.secret = SecretHash.randomText(bytes: 16)
+        let isJSON = Call.isJSON(command.draft.contentType)
+        var bytes: [UInt8] = []
+        try await source.fill(&bytes, to: (isJSON ? ObjectLimits.valueBytes : ObjectLimits.inlineBytes) + 1)
+        if isJSON, bytes.count <= ObjectLimits.valueBytes {
+            do {
+                try JSONScanner.validate(bytes)
+                // A byte order mark could not stand inside of an answer.
+                if bytes.first != 0xEF { command.draft.value = String(validating: bytes, as: UTF8.self) }
+            } catch {
+                if isStrict { throw RequestObject.malformed(error) }
+            }
+        }
+        if command.draft.value == nil, bytes.count <= ObjectLimits.inlineBytes {
+            command.draft.encoded = Base64.encode(bytes)
+        }
+        if command.draft.isBlob {
+            try await self.store(source, after: bytes, in: &command)
+        } else {
+            (command.draft.size, command.draft.contentHash) = (Int64(bytes.count), ChunkName(of: bytes).description)
+        }
+        self.unadmittedBytes += command.draft.size
+        return command
+    }
+
+    private func store(_ source: any ByteSource, after beginning: [UInt8], in command: inout StoreObject) async throws {
+        let (blobs, announced) = (try self.call.blobs, self.announced)
+        if self.upload == nil {
+            if announced == nil { self.reservations = try self.call.reserveTransfer(size: nil) }
+            self.upload = try await Problem.ofBlobs { try await blobs.beginUpload(size: announced) }
+        }
+        guard let upload else { return }
+        self.uncommitted += 1
+        var (rest, size) = (beginning, Int64(0))
+        let chunks = try await Problem.ofBlobs {
+            try await upload.write {
+                var chunk = exchange(&rest, with: [])
+                chunk.reserveCapacity(Int(min(announced ?? .max, Int64(ObjectLimits.chunkBytes))))
+                try await source.fill(&chunk, to: ObjectLimits.chunkBytes)
+                size += Int64(chunk.count)
+                guard size <= ObjectLimits.objectBytes else { throw Self.tooLarge }
+                return chunk.isEmpty ? nil : chunk
+            }
+        }
+        (command.draft.size, command.draft.contentHash) = (size, ChunkName.contentHash(of: chunks))
+        (command.upload, command.blob.grace, command.blob.chunks) = (upload.key, upload.grace, ChunkName.joined(chunks))
+    }
+
+    /// - Returns: the version as it was stored.
+    func commit(_ command: StoreObject) async throws -> ObjectRecord {
+        if self.unadmittedBytes > 0 {
+            try await self.call.checkQuota(of: self.tenantID, startsInstance: false, bytes: self.unadmittedBytes)
+            self.unadmittedBytes = 0
+        }
+        let answer = try await self.call.submitFurther(Command(command))
+        guard let stored = answer.as(StoredVersion.self) else { throw Call.unexpectedAnswer(StoreObject.name) }
+        var row = command.draft
+        stored.complete(&row)
+        if row.isBlob { self.uncommitted -= 1 }
+        return row
+    }
+
+    /// It is sent back as a header field, so it must be nothing more than one.
+    static func checked(contentType: String?) throws(Problem) -> String {
+        guard let contentType, !contentType.isEmpty else { return "application/octet-stream" }
+        guard contentType.utf8.count <= 256, contentType.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
+            throw .invalid("Expected a content type of at most 256 ASCII characters, but got another text")
+        }
+        return contentType
+    }
+
+    static func checked(metadata: [UInt8]) throws(Problem) -> [UInt8] {
+        guard metadata.count <= ObjectLimits.metadataBytes, let value = try? JSONParser.parse(metadata),
+            value.objectValue != nil
+        else {
+            throw .invalid("Expected metadata that is a JSON object of at most \(ObjectLimits.metadataBytes) bytes")
+        }
+        return value.serialized()
+    }
+}
+
+extension Problem {
+    static func ofBlobs<Value>(_ work: () async throws -> Value) async throws -> Value {
+        do { return try await work() } catch let failure as BlobFailure { throw Problem(failure) }
+    }
+
+    init(_ failure: BlobFailure) {
+        switch failure {
+        case .unavailable(let reason): self.init(status: 503, title: "RESOURCE_EXHAUSTED", detail: reason)
+        case .diskFull(let reason): self.init(status: 507, title: "INSUFFICIENT_STORAGE", detail: reason)
+        case .lost(let reason):
+            self.init(status: 500, title: "DATA_LOSS", detail: "\(reason); put the object again, or restore it")
+        }
+    }
+}

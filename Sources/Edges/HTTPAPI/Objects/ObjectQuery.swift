@@ -1,0 +1,120 @@
+import Gateway
+import JSON
+import Objects
+import ProcessEngine
+
+/// Turns a query over the fields of JSON objects into a search over their terms (decision 171).
+struct ObjectQuery {
+    static let shape = Shape.search(.of(.object), filter: .variables).replacing(
+        "sort",
+        by: [["field": .name, "order?": .words(["ASC", "DESC"])]]
+    )
+
+    private static let view = View.objectContent
+    private static let listLimit = 1_000
+    private static let operators: [String: ComparisonOperator] = [
+        "$eq": .equal, "$neq": .notEqual, "$gt": .greater, "$gte": .greaterOrEqual, "$lt": .less, "$lte": .lessOrEqual,
+        "$in": .in, "$notIn": .notIn, "$exists": .exists,
+    ]
+
+    private let scope: [SearchFilter]
+    private let indexes: [String]
+
+    /// - Parameter collection: a row of `View.collection`.
+    init(_ collection: ViewRow) throws {
+        func value(_ field: String) -> ViewValue { collection.values[View.collection.position(field)] }
+        guard value("indexedThrough") == .null, case .text(let list) = value("indexes") else {
+            let detail = "The indexes of this collection are still being built; try again"
+            throw Problem(status: 503, title: "RESOURCE_EXHAUSTED", detail: detail)
+        }
+        self.indexes = try JSONParser.parse(list).arrayValue?.compactMap(\.stringValue) ?? []
+        self.scope = [
+            Self.view.equals("tenantId", value("tenantId")), Self.view.equals("collection", value("name")),
+            Self.view.equals("isLatest", .integer(1)),
+        ]
+    }
+
+    /// The caller must be allowed to read the collection.
+    func answer(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["filter", "sort", "page"], isRequired: false)
+        var (filters, rest) = (self.scope, JSONObject())
+        if try body.object("filter", allowed: nil) != nil, let given = body.json("filter") {
+            for member in try JSONParser.parse(given).objectValue?.members ?? [] {
+                filters += try self.conditions(on: member.key, member.value)
+            }
+        }
+        if let sort = try body.objects("sort", allowed: ["field", "order"], limit: ObjectLimits.indexes) {
+            let criteria = try sort.map { criterion in
+                let (field, order) = (try criterion.requiredString("field"), try criterion.string("order") ?? "ASC")
+                return JSONValue(members: ["field": .string(try self.column(of: field)), "order": .string(order)])
+            }
+            rest.set("sort", .array(criteria))
+        }
+        if let page = body.json("page") { rest.set("page", try JSONParser.parse(page)) }
+        let schema = SearchSchema.of(Self.view)
+        let request = try SearchTranslator.request(
+            JSONValue.object(rest).serialized(),
+            schema: schema,
+            within: .all(filters)
+        )
+        let page = try await call.seeingAll.queries { try await $0.search(request, consistency: $1) }
+        return try call.response(page, to: request, schema)
+    }
+
+    private func column(of path: String) throws(Problem) -> String {
+        guard let place = self.indexes.firstIndex(of: path) else {
+            let known =
+                self.indexes.isEmpty ? "it has none" : self.indexes.map { Problem.quoted($0) }.joined(separator: ", ")
+            throw .invalid(
+                "Expected a field that the collection has an index for (\(known)), but got \(Problem.quoted(path)); "
+                    + "add one with 'thalweg objects configure'"
+            )
+        }
+        return IndexTerm.columns[place]
+    }
+
+    private func conditions(on path: String, _ given: JSONValue) throws -> [SearchFilter] {
+        let field = Self.view.position(try self.column(of: path))
+        func term(_ value: JSONValue) throws(Problem) -> String {
+            guard let term = IndexTerm.of(value) else {
+                throw .invalid(
+                    "Expected a text, a number or a boolean for \(Problem.quoted(path)), but got \(value.kindName)"
+                )
+            }
+            return term
+        }
+        return try (given.objectValue?.members ?? [.init(key: "$eq", value: given)]).flatMap {
+            member -> [SearchFilter] in
+            switch (Self.operators[member.key], member.value) {
+            case (.exists?, .bool(let flag)): return [.compare(field: field, .exists, values: [.integer(flag ? 1 : 0)])]
+            case (let kind?, .array(let values)) where [.in, .notIn].contains(kind) && values.count <= Self.listLimit:
+                return [.compare(field: field, kind, values: try values.map { .text(try term($0)) })]
+            case (nil, _), (.exists?, _), (.in?, _), (.notIn?, _):
+                throw Problem.invalid(
+                    "Expected $eq, $neq, $gt, $gte, $lt or $lte with a value, $in or $notIn with at most "
+                        + "\(Self.listLimit), or $exists with a boolean, but got \(Problem.quoted(member.key)) "
+                        + "with \(member.value.kindName)"
+                )
+            case (let kind?, let value):
+                let own = try term(value)
+                let (comparison, bounds) = (
+                    SearchFilter.compare(field: field, kind, values: [.text(own)]), IndexTerm.bounds(around: own)
+                )
+                // No text is greater than a number.
+                return switch kind {
+                case .greater, .greaterOrEqual:
+                    [comparison, .compare(field: field, .less, values: [.text(bounds.before)])]
+                case .less, .lessOrEqual:
+                    [comparison, .compare(field: field, .greaterOrEqual, values: [.text(bounds.from)])]
+                default: [comparison]
+                }
+            }
+        }
+    }
+}
+
+extension Shape {
+    fileprivate func replacing(_ name: String, by shape: Shape) -> Shape {
+        .object(self.properties.map { $0.name == name ? Property(name: name, isRequired: false, shape: shape) : $0 })
+    }
+}

@@ -1,0 +1,257 @@
+import Gateway
+import Identifiers
+import JSON
+import NIOHTTP1
+import Objects
+import ProcessEngine
+
+/// Objects and their collections (docs/objects.md).
+enum ObjectRoutes {
+    private static let object = "/thalweg/v1/objects/{collection}/{name}"
+    private static let collection = "/thalweg/v1/collections/{collection}"
+    private static let inTenant: Shape = ["tenantId?": .tenant]
+    private static let reading = inTenant.and(["consistency?": OpenAPIDocument.consistency])
+    private static let version: Shape = ["version?": .integer(from: 1)]
+    private static let lifetime: Shape = ["timeToLive?": .integer(in: ObjectLimits.timeToLive)]
+    private static let item = Shape.item(.object).and(["document": DocumentRoutes.reference])
+
+    static let content: [RouteManual.Success] = [
+        .other("*/*"), .init(status: 206, contentType: "*/*"), .init(status: 304),
+    ]
+
+    static let routes = [
+        Route.search("/thalweg/v1/objects/search", .object).needing(.login),
+        Route.search("/thalweg/v1/collections/search", .collection).needing(.login),
+        route(
+            .PUT,
+            object,
+            body: .stream,
+            .createObject,
+            put,
+            .init(
+                "Store a new version of an object. Takes If-Match, If-None-Match and Thalweg-Metadata",
+                takes: .file,
+                query: inTenant.and(lifetime).and([
+                    "fileName? processDefinitionId?": .name, "processInstanceKey?": .key,
+                ]),
+                answers: [.json(item), .json(item, status: 201)]
+            )
+        ),
+        route(
+            .GET,
+            object,
+            .readObject,
+            { try await $0.content(of: found($0)) },
+            .init(
+                "Get the content of an object. Takes Range and conditions",
+                query: reading.and(version),
+                answers: content
+            )
+        ),
+        route(
+            .GET,
+            object + "/metadata",
+            .readObject,
+            { try await describe(found($0).row).answering($0) },
+            .init("Get all of an object but its content", query: reading.and(version), gives: item)
+        ),
+        route(
+            .DELETE,
+            object,
+            .deleteObject,
+            delete,
+            .init("Delete an object, or one of its older versions. Takes If-Match", query: inTenant.and(version))
+        ),
+        route(
+            .PUT,
+            collection,
+            .deleteObject,
+            configure,
+            .init(
+                "Create a collection, or replace its settings",
+                takes: lifetime.and(["indexes?": [.name], "keepVersions?": .integer(in: ObjectLimits.versions)]),
+                query: inTenant
+            )
+        ),
+        route(
+            .GET,
+            collection,
+            .readObject,
+            { try await .item(settings($0), .collection).answering($0) },
+            .init("Get one collection", query: reading, gives: .item(.collection))
+        ),
+        route(
+            .DELETE,
+            collection,
+            .deleteObject,
+            { try await $0.perform(Command(DeleteCollection(collectionName($0), tenantID: tenantID($0)))) },
+            .init("Delete a collection that is empty", query: inTenant)
+        ),
+        route(
+            .POST,
+            collection + "/search",
+            .readObject,
+            { try await ObjectQuery(settings($0)).answer($0) },
+            .init(
+                "Query JSON objects by their indexed fields",
+                takes: ObjectQuery.shape,
+                query: reading,
+                gives: .page(of: .item(.objectContent))
+            )
+        ),
+    ]
+
+    /// A route that refuses the query parameters that its manual does not have.
+    private static func route(
+        _ method: HTTPMethod,
+        _ pattern: String,
+        body: BodyUse? = nil,
+        _ permission: Permission,
+        _ handler: @escaping Route.Handler,
+        _ manual: RouteManual
+    ) -> Route {
+        let known = manual.query.properties.map(\.name)
+        return Route(method, pattern, body: body) { call in
+            try call.checkQuery(known)
+            return try await handler(call)
+        }.needing(.oneOf([permission])).described(manual)
+    }
+
+    // MARK: Names
+
+    private static func tenantID(_ call: Call) throws(Problem) -> String {
+        try RequestObject.checkedTenantID(call.queryText("tenantId") ?? defaultTenantID)
+    }
+
+    /// Counted from behind `/thalweg/v1/objects`.
+    private static func segment(_ place: Int, _ call: Call) -> String {
+        Call.unescaped(call.request.target.path.utf8.split(separator: UInt8(ascii: "/"))[3 + place])
+    }
+
+    private static func collectionName(_ call: Call) throws -> String {
+        let name = segment(0, call)
+        try Problem.checking { try CollectionRecord.check(name: name) }
+        return name
+    }
+
+    private static func name(_ call: Call) throws -> ObjectName {
+        let name = ObjectName(segment(1, call), in: segment(0, call), tenantID: try tenantID(call))
+        try Problem.checking(name.check)
+        return name
+    }
+
+    // MARK: Objects
+
+    private static func found(_ call: Call) async throws -> FoundObject {
+        try await call.object(name(call), version: call.queryNumber("version", in: 1...Int64.max))
+    }
+
+    @Sendable
+    private static func put(_ call: Call) async throws -> Response {
+        let (name, condition, request) = (try name(call), try condition(call), call.request)
+        let timeToLive = try call.queryNumber("timeToLive", in: ObjectLimits.timeToLive)
+        let metadata = try ObjectIntake.checked(metadata: Array((request.header("Thalweg-Metadata") ?? "{}").utf8))
+        let origin = try DocumentOrigin(
+            fileName: call.queryText("fileName"),
+            processID: call.queryText("processDefinitionId"),
+            instance: call.queryText("processInstanceKey").map { try Call.key($0, name: "processInstanceKey") }
+        )
+        let writeID = try call.options().idempotencyKey
+        let intake = try await ObjectIntake(call, collection: name.collection, tenantID: name.tenantID)
+        var command = try await intake.read(
+            BodyReader(request),
+            contentType: request.header("Content-Type"),
+            isStrict: true
+        )
+        (command.draft.name, command.draft.metadata, command.draft.writeID) = (name, metadata, writeID)
+        (command.condition, command.timeToLive) = (condition, timeToLive)
+        origin.note(in: &command.draft)
+        let row = try await conditionally { try await intake.commit(command) }
+        var response = describe(row.viewRow)
+        response.status = row.version == 1 ? 201 : 200
+        return response
+    }
+
+    @Sendable
+    private static func delete(_ call: Call) async throws -> Response {
+        let version = try call.queryNumber("version", in: 1...Int64.max)
+        let command = DeleteObject(try name(call), version: version, if: try condition(call))
+        return try await conditionally { try await call.perform(Command(command)) }
+    }
+
+    private static func condition(_ call: Call) throws(Problem) -> WriteCondition {
+        switch (call.request.header("If-Match"), call.request.header("If-None-Match")) {
+        case (nil, nil): return WriteCondition()
+        case (nil, "*"): return WriteCondition(exists: false)
+        case ("*", nil): return WriteCondition(exists: true)
+        case (let tag?, nil) where tag.first == "\"" && tag.last == "\"":
+            guard let number = Int64(tag.dropFirst().dropLast()) else { break }
+            return WriteCondition(key: Key(number))
+        default: break
+        }
+        throw .invalid("Expected 'If-None-Match: *', or 'If-Match' with * or one ETag in its quotes, but got another")
+    }
+
+    private static func conditionally<Value>(_ write: () async throws -> Value) async throws -> Value {
+        do {
+            return try await write()
+        } catch let problem as Problem where problem.title == Rejection.Code.alreadyExists.name {
+            throw Problem.preconditionFailed(problem.detail)
+        }
+    }
+
+    /// - Parameter row: begins with the fields of `View.object`.
+    private static func describe(_ row: ViewRow) -> Response {
+        let object = FoundObject(row: row)
+        var writer = JSONWriter()
+        writer.beginObject()
+        for (field, value) in zip(View.object.fields, row.values) {
+            writer.key(field.name)
+            RowWriter.write(value, field.type, to: &writer)
+        }
+        writer.key("document")
+        DocumentRoutes.write(object, to: &writer)
+        writer.endObject()
+        var response = Response.json(writer)
+        response.fields.append(("ETag", object.entityTag))
+        return response
+    }
+
+    // MARK: Collections
+
+    private static func settings(_ call: Call) async throws -> ViewRow {
+        let (name, tenantID, view) = (try collectionName(call), try tenantID(call), View.collection)
+        try call.authorize(.readObject, on: name, tenantID: tenantID)
+        let filter = SearchFilter.all([view.equals("tenantId", .text(tenantID)), view.equals("name", .text(name))])
+        let request = SearchRequest(view: view, filter: filter, limit: 1)
+        guard let row = try await call.queries({ try await $0.search(request, consistency: $1) }).rows.first else {
+            throw Problem.notFound("Expected a collection '\(name)', but there is none")
+        }
+        return row
+    }
+
+    @Sendable
+    private static func configure(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["indexes", "keepVersions", "timeToLive"], isRequired: false)
+        var row = CollectionRecord.blank
+        (row.name, row.tenantID) = (try collectionName(call), try tenantID(call))
+        row.indexes = try body.strings("indexes", limit: ObjectLimits.indexes) ?? []
+        row.keepVersions = try body.integer("keepVersions", in: ObjectLimits.versions) ?? row.keepVersions
+        row.timeToLive = try body.integer("timeToLive", in: ObjectLimits.timeToLive)
+        return try await call.perform(Command(SaveCollection(row)))
+    }
+}
+
+extension ObjectRecord {
+    /// As `View.object` has it.
+    var viewRow: ViewRow {
+        func text(_ text: String?) -> ViewValue { text.map { .text($0) } ?? .null }
+        func number(_ number: Int64?) -> ViewValue { number.map { .integer($0) } ?? .null }
+        return ViewRow(values: [
+            number(key.rawValue), text(name.tenantID), text(name.collection), text(name.name), number(version),
+            number(isLatest ? 1 : 0), number(size), text(contentType), text(contentHash), number(createdAt.rawValue),
+            number(expiresAt?.rawValue), text(fileName), text(processID), number(processInstanceKey?.rawValue),
+            text(String(decoding: metadata, as: UTF8.self)),
+        ])
+    }
+}

@@ -1,0 +1,13 @@
+import Objects
+import Schedules
+import StateMachine
+
+extension Scheduler {
+    /// Joins objects and schedules, which are in the same group: a version and its runs are one transaction.
+    static func objectStored(_ row: ObjectRecord, in transaction: Transaction) throws {
+        var object = StoredObject(key: row.key, name: row.name.name, collection: row.name.collection)
+        (object.version, object.size) = (row.version, row.size)
+        (object.contentType, object.contentHash) = (row.contentType, row.contentHash)
+        try objectStored(object, tenantID: row.name.tenantID, in: transaction)
+    }
+}

@@ -1,0 +1,103 @@
+package import Identifiers
+package import Records
+package import StateMachine
+
+extension Access {
+    /// Its settings decide what is deleted.
+    fileprivate func requireKeeping(_ collection: String, tenantID: String) throws {
+        try require(tenant: tenantID)
+        try require(.createObject, on: collection)
+        try require(.deleteObject, on: collection)
+    }
+}
+
+/// Creates a collection, or replaces its settings.
+package struct SaveCollection: CommandKind, FieldCoded {
+    package static let number: UInt8 = 202
+    package static let name = "SAVE_COLLECTION"
+    package static let blank = Self(.blank)
+
+    private var wanted: CollectionRecord
+
+    package init(_ wanted: CollectionRecord) { self.wanted = wanted }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try wanted.fields(&visitor)
+    }
+
+    package var group: GroupID { ObjectUpkeep.home }
+    package var tenantID: String { wanted.tenantID }
+    package var culprit: Culprit { .command(.command, name: "a collection") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.requireKeeping(wanted.name, tenantID: tenantID)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        try checkBounds()
+        var row = try transaction.collectionOrNew(wanted.name, tenantID: tenantID).row
+        if row.objectCount > 0, !row.indexes.elementsEqual(wanted.indexes, by: { $0.hasSameBytes(as: $1) }) {
+            row.indexedThrough = Key(0)
+        }
+        (row.indexes, row.keepVersions, row.timeToLive) = (wanted.indexes, wanted.keepVersions, wanted.timeToLive)
+        try transaction.emit(CollectionSaved(row))
+        return .done
+    }
+
+    private func checkBounds() throws(Rejection) {
+        let paths = wanted.indexes
+        let arePaths = paths.allSatisfy { path in
+            path.utf8.count <= 256 && !path.split(separator: ".", omittingEmptySubsequences: false).contains("")
+        }
+        guard arePaths, paths.count <= ObjectLimits.indexes, Set(paths).count == paths.count else {
+            throw Rejection(
+                .invalidArgument,
+                "Expected at most \(ObjectLimits.indexes) different paths like 'customer.id' in 'indexes'"
+            )
+        }
+        guard ObjectLimits.versions.contains(wanted.keepVersions),
+            ObjectLimits.timeToLive.contains(wanted.timeToLive ?? 1)
+        else { throw Rejection(.invalidArgument, "Expected 'keepVersions' and 'timeToLive' within their bounds") }
+    }
+}
+
+/// Takes away a collection that is empty.
+package struct DeleteCollection: CommandKind, FieldCoded {
+    package static let number: UInt8 = 203
+    package static let name = "DELETE_COLLECTION"
+    package static let blank = Self("", tenantID: "")
+
+    private var collection: String
+    package private(set) var tenantID: String
+
+    package init(_ collection: String, tenantID: String) {
+        self.collection = collection
+        self.tenantID = tenantID
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("collection", &collection)
+        try visitor.field("tenantId", &tenantID)
+    }
+
+    package var group: GroupID { ObjectUpkeep.home }
+    package var culprit: Culprit { .command(.command, name: "the deletion of a collection") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.requireKeeping(collection, tenantID: tenantID)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        guard let row = try transaction.state.collection(collection, tenantID: tenantID) else {
+            throw Rejection(.notFound, "Expected a collection '\(collection)', but there is none")
+        }
+        guard row.objectCount == 0 else {
+            throw Rejection(
+                .invalidState,
+                "Expected an empty collection, but '\(collection)' has objects (\(row.objectCount)); delete them first"
+            )
+        }
+        try transaction.emit(CollectionRemoved(row.key))
+        return .done
+    }
+}

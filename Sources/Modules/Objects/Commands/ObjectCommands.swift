@@ -1,0 +1,214 @@
+package import Identifiers
+package import Records
+package import StateMachine
+
+/// What a write expects of the latest version. If that does not hold, the rejection is `alreadyExists`.
+package struct WriteCondition: Hashable, Sendable {
+    /// Whether the object must be there, or must not; nil for either.
+    package var exists: Bool?
+    /// The key that its latest version must have.
+    package var key: Key?
+
+    package init(exists: Bool? = nil, key: Key? = nil) { (self.exists, self.key) = (exists, key) }
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("mustExist", &exists)
+        try visitor.field("mustHaveKey", &key)
+    }
+
+    func check(_ latest: ObjectRecord?, _ name: ObjectName) throws(Rejection) {
+        if exists ?? (latest != nil) == (latest != nil), key ?? latest?.key == latest?.key { return }
+        let expected =
+            key.map { "\(name.quoted) with the ETag \"\($0)\"" }
+            ?? "\(exists == true ? "an" : "no") object \(name.quoted)"
+        let found = latest.map { "it has version \($0.version), with the ETag \"\($0.key)\"" } ?? "there is none"
+        throw Rejection(.alreadyExists, "Expected \(expected), but \(found)")
+    }
+}
+
+/// What the group has added to a version that it was given.
+package struct StoredVersion: AnswerKind, FieldCoded {
+    package static let number: UInt8 = 200
+    package static let blank = Self(.blank)
+
+    private var key: Key
+    private var version: Int64
+    private var createdAt: GroupTime
+    private var expiresAt: GroupTime?
+
+    init(_ row: ObjectRecord) {
+        (key, version, createdAt, expiresAt) = (row.key, row.version, row.createdAt, row.expiresAt)
+    }
+
+    init?(_ receipt: Receipt) {
+        let numbers = receipt.numbers
+        guard receipt.kind == Self.number, numbers.count >= 3 else { return nil }
+        (key, version, createdAt) = (Key(numbers[0]), numbers[1], GroupTime(numbers[2]))
+        expiresAt = numbers.dropFirst(3).first.map { GroupTime($0) }
+    }
+
+    package var receipt: Receipt? {
+        let numbers = [key.rawValue, version, createdAt.rawValue, expiresAt?.rawValue]
+        return Receipt(kind: Self.number, numbers: numbers.compactMap { $0 })
+    }
+
+    /// Makes the draft of a version what was stored.
+    package func complete(_ row: inout ObjectRecord) {
+        (row.key, row.version, row.createdAt, row.expiresAt) = (key, version, createdAt, expiresAt)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("objectKey", &key)
+        try visitor.field("version", &version)
+        try visitor.field("createdAt", &createdAt)
+        try visitor.field("expiresAt", &expiresAt)
+    }
+}
+
+/// Adds a version to an object, and makes the object and its collection if need be.
+package struct StoreObject: CommandKind, FieldCoded {
+    package static let number: UInt8 = 200
+    package static let name = "STORE_OBJECT"
+    package static let blank = Self(.blank)
+
+    package var draft: ObjectRecord
+    package var condition = WriteCondition()
+    /// In milliseconds; counts where the draft has no time of expiry.
+    package var timeToLive: Int64?
+    /// For a blob: the upload under which a quorum has its chunks.
+    package var upload: Key?
+    package var blob = BlobRecord.blank
+
+    package init(_ draft: ObjectRecord) { self.draft = draft }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try draft.fields(&visitor)
+        try condition.fields(&visitor)
+        try visitor.field("timeToLive", &timeToLive)
+        try visitor.field("uploadKey", &upload)
+        try visitor.field("grace", &blob.grace)
+        try visitor.field("chunks", &blob.chunks)
+    }
+
+    package var group: GroupID { ObjectUpkeep.home }
+    package var tenantID: String { draft.name.tenantID }
+    package var culprit: Culprit { .command(.command, name: "an object") }
+    package var byteCount: Int { ObjectStored(draft).contentBytes + blob.chunks.utf8.count }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        try access.require(.createObject, on: draft.name.collection)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let state = transaction.state
+        try checkBounds()
+        let (collection, isNew) = try transaction.collectionOrNew(draft.name.collection, tenantID: tenantID)
+        if let earlier = try earlierWrite(in: collection, state) { return .content(StoredVersion(earlier)) }
+        let latest = try state.versions(of: draft.name, isReversed: true, limit: 1).first
+        try condition.check(latest, draft.name)
+        try checkContent(for: collection, state)
+        if isNew { try transaction.emit(CollectionSaved(collection)) }
+
+        var row = draft
+        (row.key, row.collectionKey, row.isLatest) = (transaction.newKey(), collection.key, true)
+        (row.version, row.createdAt) = ((latest?.version ?? 0) + 1, transaction.now)
+        row.expiresAt = draft.expiresAt ?? (timeToLive ?? collection.timeToLive).map { transaction.now + $0 }
+        row.terms = IndexTerm.all(of: row.value, collection.indexes)
+        if let latest {
+            try transaction.emit(ObjectSuperseded(key: latest.key))
+            while let oldest = try state.versions(of: row.name, limit: 1).first,
+                oldest.version <= row.version - collection.keepVersions
+            { try transaction.remove(oldest) }
+        }
+        try transaction.emit(ObjectStored(row))
+        if row.isBlob {
+            try transaction.emit(BlobStored(BlobRecord(key: row.key, grace: blob.grace, chunks: blob.chunks)))
+        }
+        try transaction.runtime(ObjectUpkeep.self).stored(row, transaction)
+        return .content(StoredVersion(row))
+    }
+
+    package func repetition(_ receipt: Receipt, in transaction: Transaction) throws -> Repetition {
+        try StoredVersion(receipt).map { .answered(.content($0)) } ?? receipt.repetition(tenantID: tenantID)
+    }
+
+    private func checkBounds() throws(Rejection) {
+        try draft.name.check()
+        let count = draft.isBlob ? ChunkName.count(for: draft.size) : 0
+        guard (0...ObjectLimits.objectBytes).contains(draft.size), ChunkName.list(blob.chunks).count == count,
+            ObjectLimits.timeToLive.contains(timeToLive ?? 1),
+            (0...ObjectLimits.timeToLive.upperBound).contains(blob.grace)
+        else { throw Rejection(.invalidArgument, "Expected a size, chunks and times within their bounds") }
+    }
+
+    private func earlierWrite(in collection: CollectionRecord, _ state: any GroupState) throws -> ObjectRecord? {
+        guard let id = draft.writeID else { return nil }
+        let values: [IndexValue] = [.key(collection.key), .text(draft.name.name), .text(id)]
+        let row = try state.rows(ObjectRecord.self).scan(ObjectRecord.byWrite, values, limit: 1).first
+        guard let row, row.contentHash != draft.contentHash else { return row }
+        throw Rejection(
+            .invalidState,
+            "Expected the content of version \(row.version), which has the same 'Idempotency-Key', but got another"
+        )
+    }
+
+    private func checkContent(for collection: CollectionRecord, _ state: any GroupState) throws {
+        // Queries would leave it out without a word.
+        if draft.value == nil, !collection.indexes.isEmpty {
+            throw Rejection(
+                .invalidArgument,
+                "Expected JSON of at most \(ObjectLimits.valueBytes >> 10) KiB, because '\(collection.name)' has "
+                    + "indexes; send it as application/json, or use another collection"
+            )
+        }
+        if draft.isBlob, try upload.flatMap({ try state.rows(UploadRecord.self).get($0) }) == nil {
+            throw UploadRecord.over
+        }
+    }
+}
+
+/// Takes an object away with all its versions, or one version that is not the latest.
+package struct DeleteObject: CommandKind, FieldCoded {
+    package static let number: UInt8 = 201
+    package static let name = "DELETE_OBJECT"
+    package static let blank = Self(ObjectName())
+
+    private var object: ObjectName
+    private var version: Int64?
+    private var condition: WriteCondition
+
+    package init(_ object: ObjectName, version: Int64? = nil, if condition: WriteCondition = WriteCondition()) {
+        (self.object, self.version, self.condition) = (object, version, condition)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try object.fields(&visitor)
+        try visitor.field("version", &version)
+        try condition.fields(&visitor)
+    }
+
+    package var group: GroupID { ObjectUpkeep.home }
+    package var tenantID: String { object.tenantID }
+    package var culprit: Culprit { .command(.command, name: "the deletion of an object") }
+
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try access.require(tenant: tenantID)
+        try access.require(.deleteObject, on: object.collection)
+    }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let all = try transaction.state.versions(of: object)
+        let rows = all.filter { $0.version == version ?? $0.version }
+        guard let last = rows.last else {
+            let what = version.map { "version \($0) of" } ?? "an object"
+            throw Rejection(.notFound, "Expected \(what) \(object.quoted), but there is none")
+        }
+        try condition.check(all.last, object)
+        guard version == nil || !last.isLatest else {
+            throw Rejection(.invalidState, "Expected an older version, but that is the latest; delete the whole object")
+        }
+        for row in rows { try transaction.remove(row) }
+        return .done
+    }
+}

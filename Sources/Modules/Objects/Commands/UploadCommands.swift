@@ -1,0 +1,77 @@
+package import Identifiers
+package import Records
+package import StateMachine
+
+extension UploadRecord {
+    static let over = Rejection(
+        .invalidState,
+        "Expected an upload that is under way, but its node was out of touch for too long; send the object again"
+    )
+}
+
+/// A node is about to store chunks. Answered with the key of the upload.
+package struct BeginUpload: CommandKind, FieldCoded {
+    package static let number: UInt8 = 204
+    package static let name = "BEGIN_UPLOAD"
+    package static let blank = Self()
+
+    package init() {}
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {}
+
+    package var group: GroupID { ObjectUpkeep.home }
+    package var culprit: Culprit { .command(.command, name: "the beginning of an upload") }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        let row = UploadRecord(key: transaction.newKey(), expiresAt: transaction.now + UploadRecord.lease)
+        try transaction.emit(UploadSaved(row))
+        return .made(key: row.key, tenantID: tenantID)
+    }
+}
+
+/// The node is still at it. An upload that has ended never comes back: its chunks may be gone.
+package struct RenewUpload: CommandKind, FieldCoded {
+    package static let number: UInt8 = 205
+    package static let name = "RENEW_UPLOAD"
+    package static let blank = Self(Key(0))
+
+    private var key: Key
+
+    package init(_ key: Key) { self.key = key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("uploadKey", &key)
+    }
+
+    package var group: GroupID { ObjectUpkeep.home }
+    package var culprit: Culprit { .command(.command, name: "the renewal of an upload") }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        guard try transaction.state.rows(UploadRecord.self).get(key) != nil else { throw UploadRecord.over }
+        try transaction.emit(UploadSaved(UploadRecord(key: key, expiresAt: transaction.now + UploadRecord.lease)))
+        return .done
+    }
+}
+
+/// What was not committed of an upload by now never will be.
+package struct EndUpload: CommandKind, FieldCoded {
+    package static let number: UInt8 = 206
+    package static let name = "END_UPLOAD"
+    package static let blank = Self(Key(0))
+
+    private var key: Key
+
+    package init(_ key: Key) { self.key = key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("uploadKey", &key)
+    }
+
+    package var group: GroupID { ObjectUpkeep.home }
+    package var culprit: Culprit { .command(.command, name: "the end of an upload") }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        if try transaction.state.rows(UploadRecord.self).get(key) != nil { try transaction.emit(UploadEnded(key)) }
+        return .done
+    }
+}

@@ -1,0 +1,126 @@
+package import Identifiers
+import Records
+package import StateMachine
+
+extension Module {
+    /// Objects and their collections, and which chunks make up the large ones. Only `ObjectUpkeep.home` has any.
+    package static let objects = Module(
+        "objects",
+        eventNumbers: 1_700...1_749,
+        records: [CollectionRecord.self, ObjectRecord.self, BlobRecord.self, UploadRecord.self],
+        views: [.collection, .object, .objectContent, .blob, .upload],
+        events: [
+            CollectionSaved.self, CollectionRemoved.self, ObjectStored.self, ObjectSuperseded.self, ObjectIndexed.self,
+            ObjectRemoved.self, BlobStored.self, BlobDiscarded.self, BlobDropped.self, UploadSaved.self,
+            UploadEnded.self,
+        ],
+        commands: [
+            StoreObject.self, DeleteObject.self, SaveCollection.self, DeleteCollection.self, BeginUpload.self,
+            RenewUpload.self, EndUpload.self,
+        ],
+        internalCommands: [TidyObjects.self],
+        answers: [StoredVersion.self]
+    )
+}
+
+extension Permission {
+    /// All three are granted by the name of a collection.
+    package static let createObject = Permission("DOCUMENT", "CREATE")
+    package static let readObject = Permission("DOCUMENT", "READ")
+    package static let deleteObject = Permission("DOCUMENT", "DELETE")
+}
+
+/// The bounds of the store (decision 170).
+package enum ObjectLimits {
+    package static let objectBytes: Int64 = 5 << 30
+    package static let chunkBytes = 4 << 20
+    /// JSON up to this size is kept in its row, and so can be queried.
+    package static let valueBytes = 256 << 10
+    /// The same for other content, which gains nothing from it but speed.
+    package static let inlineBytes = 16 << 10
+    package static let metadataBytes = 8 << 10
+    package static let nameBytes = 512
+    package static let indexes = 8
+    package static let versions: ClosedRange<Int64> = 1...100
+    package static let collections = 1_000
+    /// In milliseconds: up to a hundred years.
+    package static let timeToLive: ClosedRange<Int64> = 1...3_153_600_000_000
+}
+
+/// Sees to it that objects, blobs and uploads go when their time is over, and that new indexes are filled.
+package final class ObjectUpkeep: ModuleRuntime {
+    /// The group that has all objects. Its members hold the chunks.
+    package static let home: GroupID = 1
+
+    let stored: (ObjectRecord, Transaction) throws -> Void
+
+    /// - Parameter stored: is told of each new version, within its transaction.
+    package init(stored: @escaping (ObjectRecord, Transaction) throws -> Void) { self.stored = stored }
+
+    package func due(_ state: any GroupState, now: GroupTime, limit: Int, endsLeases: Bool) throws -> [InternalCommand]
+    {
+        guard let time = try nextDueTime(state), time <= now else { return [] }
+        return [InternalCommand(TidyObjects(time: time))]
+    }
+
+    /// Nil, too, while that is quarantined: it would be due for ever.
+    package func nextDueTime(_ state: any GroupState) throws -> GroupTime? {
+        let times: [GroupTime?] = [
+            try state.rows(CollectionRecord.self).scan(CollectionRecord.indexing, limit: 1).isEmpty ? nil : 0,
+            try state.rows(ObjectRecord.self).scan(ObjectRecord.byExpiry, limit: 1).first?.expiresAt,
+            try state.rows(BlobRecord.self).scan(BlobRecord.byExpiry, limit: 1).first?.expiresAt,
+            try state.rows(UploadRecord.self).scan(UploadRecord.byExpiry, limit: 1).first?.expiresAt,
+        ]
+        guard let time = times.compactMap({ $0 }).min(),
+            try state.quarantine(subject: Quarantine.subject(ofUpkeep: TidyObjects.blank.mark)) == nil
+        else { return nil }
+        return time
+    }
+}
+
+/// Does some of what is due. What is left is due again.
+struct TidyObjects: InternalCommandKind, FieldCoded {
+    static let number: UInt8 = 200
+    static let source = InternalCommandSource.state
+    static let blank = Self(time: 0)
+    /// Rows may be large.
+    private static let rowLimit = 50
+
+    /// When the first of it was due.
+    var time: GroupTime
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("time", &time)
+    }
+
+    var mark: ExecutionMark { ExecutionMark(kind: .upkeep, id: 0, name: "expiring and indexing objects") }
+
+    func execute(in transaction: Transaction) throws {
+        let (state, now) = (transaction.state, transaction.now)
+        func expired<Row: Record>(_ type: Row.Type, _ index: Index, limit: Int = Self.rowLimit) throws -> [Row] {
+            try state.scan(Scan<Row>(index: index, through: now.rawValue, limit: limit))
+        }
+        while transaction.events.count < Self.rowLimit,
+            let row = try expired(ObjectRecord.self, ObjectRecord.byExpiry, limit: 1).first
+        {
+            // An older version must not come back in the place of one that has expired.
+            for version in row.isLatest ? try state.versions(of: row.name) : [row] { try transaction.remove(version) }
+        }
+        for row in try expired(BlobRecord.self, BlobRecord.byExpiry) { try transaction.emit(BlobDropped(row.key)) }
+        for row in try expired(UploadRecord.self, UploadRecord.byExpiry) { try transaction.emit(UploadEnded(row.key)) }
+        for row in try state.rows(CollectionRecord.self).scan(CollectionRecord.indexing, limit: 1) {
+            try index(row, in: transaction)
+        }
+    }
+
+    private func index(_ collection: CollectionRecord, in transaction: Transaction) throws {
+        let rows = try transaction.state.rows(ObjectRecord.self)
+            .scan(ObjectRecord.latest, [.key(collection.key)], after: collection.indexedThrough, limit: Self.rowLimit)
+        for row in rows {
+            try transaction.emit(ObjectIndexed(key: row.key, terms: IndexTerm.all(of: row.value, collection.indexes)))
+        }
+        var collection = collection
+        collection.indexedThrough = rows.count < Self.rowLimit ? nil : rows.last?.key
+        try transaction.emit(CollectionSaved(collection))
+    }
+}

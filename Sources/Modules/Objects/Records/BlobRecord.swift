@@ -1,0 +1,75 @@
+package import Identifiers
+package import Records
+package import StateMachine
+
+/// The chunks of a large object, under the object's key. A chunk that no blob names is garbage (decision 172).
+package struct BlobRecord: Hashable, Sendable {
+    package var key = Key(0)
+    /// For how many milliseconds it outlives its object, so that downloads and backups under way can end.
+    package var grace: Int64 = 0
+    /// Nil while its object is there.
+    package var expiresAt: GroupTime?
+    /// See `ChunkName.joined`.
+    package var chunks = ""
+}
+
+extension BlobRecord: Record {
+    static let byExpiry = Index("object_blob_expiry", ["expiresAt"], where: .isPresent("expiresAt"))
+    package static let table = Table(number: 172, name: "object_blob", key: ["objectKey"], indexes: [byExpiry])
+    package static let blank = BlobRecord()
+    package var id: Key { key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("objectKey", &key)
+        try visitor.field("grace", &grace)
+        try visitor.field("expiresAt", &expiresAt)
+        try visitor.field("chunks", &chunks)
+    }
+
+    /// Reads a row of `View.blob`.
+    package init(_ row: ViewRow) {
+        if case .integer(let number) = row.values[0] { key = Key(number) }
+        if case .integer(let time) = row.values[1] { expiresAt = GroupTime(time) }
+        if case .text(let text) = row.values[2] { chunks = text }
+    }
+}
+
+/// A put that is under way. Nodes keep its chunks for as long as this row is there, and it can be committed no longer.
+package struct UploadRecord: Hashable, Sendable {
+    /// In milliseconds.
+    package static let lease: Int64 = 120_000
+
+    package var key = Key(0)
+    package var expiresAt: GroupTime = 0
+}
+
+extension UploadRecord: Record {
+    static let byExpiry = Index("object_upload_expiry", ["expiresAt"])
+    package static let table = Table(number: 173, name: "object_upload", key: ["uploadKey"], indexes: [byExpiry])
+    package static let blank = UploadRecord()
+    package var id: Key { key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("uploadKey", &key)
+        try visitor.field("expiresAt", &expiresAt)
+    }
+}
+
+/// Both are for nodes alone: no route searches them.
+extension View {
+    package static let blob = View(
+        "blob",
+        "blob",
+        of: BlobRecord.table,
+        [ViewField("objectKey", .key), ViewField("expiresAt", .date, isNullable: true), ViewField("chunks", .string)],
+        isAllInFirstGroup: true
+    )
+
+    package static let upload = View(
+        "upload",
+        "upload",
+        of: UploadRecord.table,
+        [ViewField("uploadKey", .key), ViewField("expiresAt", .date)],
+        isAllInFirstGroup: true
+    )
+}

@@ -1,0 +1,66 @@
+import JSON
+package import StateMachine
+
+/// Which objects of a collection a schedule waits for.
+struct ObjectTrigger: Hashable {
+    private static let events = ["created", "changed"]
+
+    let collection: String
+    private var prefix = ""
+    private var wanted = Self.events
+
+    fileprivate init(collection: String) { self.collection = collection }
+
+    init(_ own: Properties) throws(Rejection) {
+        guard let collection = try own.text("collection", limit: 64) else { throw own.mismatch("collection", "a name") }
+        self.collection = collection
+        prefix = try own.text("prefix", limit: 512) ?? ""
+        wanted = try own.values("on", limit: 2, Self.events.quoted) { Self.events.contains($0) ? $0 : nil } ?? wanted
+        guard !wanted.isEmpty else { throw own.mismatch("on", "at least one of \(Self.events.quoted)") }
+    }
+
+    fileprivate func matches(_ object: StoredObject) -> Bool {
+        wanted.contains(object.event) && object.name.utf8.starts(with: prefix.utf8)
+    }
+}
+
+/// A new version of an object, as schedules are told of it.
+package struct StoredObject {
+    let key: Key
+    let name: String
+    let collection: String
+    package var version: Int64 = 1
+    package var size: Int64 = 0
+    package var contentType = ""
+    package var contentHash = ""
+
+    package init(key: Key, name: String, collection: String) {
+        (self.key, self.name, self.collection) = (key, name, collection)
+    }
+
+    fileprivate var event: String { version == 1 ? "created" : "changed" }
+
+    fileprivate var details: JSONValue {
+        JSONValue(members: [
+            "event": .string(event), "collection": .string(collection), "name": .string(name), "version": .int(version),
+            "size": .int(size), "contentType": .string(contentType), "contentHash": .string(contentHash),
+        ])
+    }
+}
+
+extension Scheduler {
+    /// Queues a run for each schedule that waits for the object. A full queue does not hold up the writer.
+    package static func objectStored(_ object: StoredObject, tenantID: String, in transaction: Transaction) throws {
+        let source = Trigger.object(ObjectTrigger(collection: object.collection))
+        for row in try transaction.state.schedules(waitingFor: source, tenantID: tenantID) {
+            guard case .object(let trigger)? = (try? ScheduleDefinition(row.definition))?.trigger,
+                trigger.matches(object)
+            else { continue }
+            let schedule = LiveSchedule(row, in: transaction)
+            try schedule.admit(
+                schedule.run(for: "object-\(object.key)", cause: .object, details: object.details.serialized())
+            )
+            try schedule.save()
+        }
+    }
+}

@@ -1,0 +1,30 @@
+import Identifiers
+import ProcessEngine
+
+@testable import Objects
+
+extension CodingSamples {
+    private static let object = ObjectRecord(
+        key: key,
+        name: ObjectName("é/1", in: "c", tenantID: "t"),
+        version: 2,
+        size: 2,
+        expiresAt: 9,
+        writeID: "w",
+        value: "{}"
+    )
+
+    static let objectEvents: [(name: String, event: any EventKind)] = [
+        ("collectionSaved", CollectionSaved(CollectionRecord(key: key, name: "c", indexes: ["a.b"], timeToLive: 5))),
+        ("collectionRemoved", CollectionRemoved(key)),
+        ("objectStored", ObjectStored(object)),
+        ("objectSuperseded", ObjectSuperseded(key: key)),
+        ("objectIndexed", ObjectIndexed(key: key, terms: ["b1"] + IndexTerm.none.dropFirst())),
+        ("objectRemoved", ObjectRemoved(key)),
+        ("blobStored", BlobStored(BlobRecord(key: key, grace: 3, chunks: "ab"))),
+        ("blobDiscarded", BlobDiscarded(key: key, until: 9)),
+        ("blobDropped", BlobDropped(key)),
+        ("uploadSaved", UploadSaved(UploadRecord(key: key, expiresAt: 9))),
+        ("uploadEnded", UploadEnded(key)),
+    ]
+}
