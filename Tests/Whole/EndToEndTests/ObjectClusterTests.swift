@@ -9,7 +9,7 @@ import Testing
     private static let second = blobContent(bytes: 100_000, seed: 2)
 
     private static func start(_ cluster: TestCluster, _ nodes: Int..., options: [String] = []) async throws {
-        for node in nodes { try await cluster[node].start(options) }
+        for node in nodes { try await onOwnThread { try cluster[node].launch(options) } }
     }
 
     @Test func `a majority has what was acknowledged, and what a node lacks or has damaged is replaced`() async throws {

@@ -1,5 +1,6 @@
 name: receipt
 description: Reads the order that has triggered it, and stores a receipt under the same name.
+inputs: {trigger: object}
 steps:
   - id: order
     object: {action: get, collection: =trigger.collection, name: =trigger.name, version: =trigger.version}

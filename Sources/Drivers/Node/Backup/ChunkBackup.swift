@@ -39,7 +39,7 @@ struct ChunkBackup: Sendable {
                 guard let bytes = try await Self.read(chunk, of: blob, exchange) else { continue }
                 try await offload {
                     try exchange.base.folder.checkReserve(writingTo: "\(target.path)/..")
-                    try target.write(bytes, as: chunk, keepsCached: false)
+                    try target.write(bytes, as: chunk)
                     try target.settle(chunk)
                     try pace.copied(bytes.count, into: target.incoming)
                 }
@@ -102,7 +102,7 @@ struct ChunkRestore {
                         isWhole = false
                         continue
                     }
-                    try target.write(bytes, as: chunk, keepsCached: false)
+                    try target.write(bytes, as: chunk)
                     try target.settle(chunk)
                 }
                 guard !isWhole, let row = try state.rows(ObjectRecord.self).get(blob.key) else { continue }

@@ -86,7 +86,7 @@ struct ChunkExchange: Sendable {
 
     /// This node's copy, or else another's.
     func read(_ chunk: ChunkName) async throws -> [UInt8] {
-        if let bytes = try await offload({ try store.read(chunk) }) { return bytes }
+        if let bytes = try await store.perform({ try store.read(chunk) }) { return bytes }
         let bytes = try await fetch(chunk)
         // The reader need not wait for the repair, nor fail with it.
         if holders.all.contains(base.node) { store.wantRound() }
@@ -116,7 +116,7 @@ struct ChunkExchange: Sendable {
         while true {
             do {
                 let bytes = try await store.downloads.take { try await transfer(chunk, from: node) }
-                return try await offload { ChunkName(of: bytes) == chunk ? bytes : nil }
+                return try await store.perform { ChunkName(of: bytes) == chunk ? bytes : nil }
             } catch let error as TransportError where error.code == .transfer && attempt < 8 {
                 // The stream does not tell a node that is busy from one that has no such file.
                 guard try await ask(.lacking([chunk]), of: node, timeout: .seconds(5)).isEmpty else { return nil }
@@ -176,7 +176,7 @@ struct ChunkExchange: Sendable {
         guard store.arrivals.waitingCount < Self.backlogLimit else {
             throw BlobFailure.unavailable("it is too far behind with other chunks")
         }
-        let isThere = try await offload {
+        let isThere = try await store.perform {
             store.pins.withLock { $0.pin(chunk, for: upload) }
             return try store.confirm(chunk)
         }
@@ -187,7 +187,7 @@ struct ChunkExchange: Sendable {
             guard let bytes = try await download(chunk, from: peer) else {
                 throw BlobFailure.unavailable("it got no sound copy from node \(peer)")
             }
-            try await offload { try store.write(bytes, as: chunk) }
+            try await store.perform { try store.write(bytes, as: chunk) }
         }
     }
 

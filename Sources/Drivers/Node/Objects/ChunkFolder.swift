@@ -56,7 +56,7 @@ struct ChunkFolder: Sendable {
     }
 
     /// Durably, and in the place of whatever has the name. No file ever has a chunk's name before it is synced.
-    func write(_ bytes: [UInt8], as chunk: ChunkName, keepsCached: Bool = true) throws {
+    func write(_ bytes: [UInt8], as chunk: ChunkName, keepsCached: Bool = false) throws {
         for folder in [incoming, shelf(of: chunk)] where access(folder, F_OK) != 0 {
             // Not the folders above: a backup's disk that is not mounted should not go unnoticed.
             for level in [path, folder] where mkdir(level, 0o750) != 0 && errno != EEXIST {

@@ -1,5 +1,6 @@
 import Gateway
 import Logging
+import NIOPosix
 import Objects
 import ProcessEngine
 import Synchronization
@@ -40,6 +41,13 @@ final class ChunkStore: Sendable {
     static let window = 4
     private static let transferLimit = 512 << 20
 
+    /// Started with the first chunk. New threads would need fresh memory for each.
+    private static let threads = {
+        let threads = NIOThreadPool(numberOfThreads: 8)
+        threads.start()
+        return threads
+    }()
+
     let folder: ChunkFolder
     /// Held while a chunk is deleted, so that none is pinned and then goes all the same.
     let pins: Mutex<ChunkPins>
@@ -70,6 +78,11 @@ final class ChunkStore: Sendable {
 
     // MARK: Files
 
+    /// For what reads, writes or hashes one chunk.
+    func perform<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+        try await Self.threads.runIfActive(work)
+    }
+
     /// Nil unless there is a sound copy.
     func read(_ chunk: ChunkName, keepsCached: Bool = true) throws -> [UInt8]? {
         switch try folder.read(chunk, keepsCached: keepsCached) {
@@ -93,9 +106,10 @@ final class ChunkStore: Sendable {
         return true
     }
 
-    func write(_ bytes: [UInt8], as chunk: ChunkName) throws {
+    /// - Parameter keepsCached: whether it will be read at once. Else it only pushes the state out of the cache.
+    func write(_ bytes: [UInt8], as chunk: ChunkName, keepsCached: Bool = false) throws {
         try checkSpace(for: Int64(bytes.count))
-        try folder.write(bytes, as: chunk)
+        try folder.write(bytes, as: chunk, keepsCached: keepsCached)
         let shelf = chunk.description.prefix(2)
         if !state.withLock({ $0.settled.contains(shelf) }) { try folder.settle(chunk) }
         let wasDamaged = state.withLock { state in

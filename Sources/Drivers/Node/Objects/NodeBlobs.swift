@@ -77,10 +77,11 @@ private final class NodeUpload: BlobUpload {
 
     private func store(_ bytes: [UInt8]) async throws -> ChunkName {
         let (store, node, key) = (exchange.store, exchange.base.node, key)
-        let chunk = try await offload {
+        let isFetched = exchange.base.link != nil
+        let chunk = try await store.perform {
             let chunk = ChunkName(of: bytes)
             store.pins.withLock { $0.pin(chunk, for: key) }
-            if try !store.confirm(chunk) { try store.write(bytes, as: chunk) }
+            if try !store.confirm(chunk) { try store.write(bytes, as: chunk, keepsCached: isFetched) }
             return chunk
         }
         let holders = exchange.holders

@@ -170,6 +170,7 @@ def walk_objects():
         OPERATIONS[name].Case(path_parameters=existing(name)).validate_response(stored, checks=CHECKS)
         succeeded.add(name)
     step("POST /v2/documents/{documentId}/links", {})
+    KNOWN["objectKey"] = step("POST /thalweg/v1/objects/search", {})["items"][0]["objectKey"]
 
 
 def walk():
