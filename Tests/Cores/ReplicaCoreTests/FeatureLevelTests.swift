@@ -27,7 +27,7 @@ private struct NoteWritten: EventKind, FieldCoded {
 }
 
 private struct WriteNote: CommandKind, FieldCoded {
-    static let number: UInt8 = 203
+    static let number: UInt8 = 253
     static let name = "WRITE_NOTE"
     static let blank = Self()
 
