@@ -6,13 +6,15 @@ extension ConnectionHandler {
     func answer(_ response: Response) {
         self.isTaskRunning = false
         self.client.working(nil)
+        self.closePipe(.cutOff)
         guard self.phase == .working, let context else {
             if self.phase == .closed { self.ended.succeed() }
             return
         }
         self.idleness.touch()
         if response.feed != nil { return self.stream(response, context) }
-        let isLast = !self.keepsAlive || self.isQuiescing || self.isInputEnded && self.waiting.isEmpty
+        let isLast =
+            !self.keepsAlive || self.isRequestOpen || self.isQuiescing || self.isInputEnded && self.waiting.isEmpty
         self.mustLinger = self.isRequestOpen
         self.write(response, isLast: isLast, context)
         if !isLast { self.takeWaiting(context) }
@@ -59,6 +61,7 @@ extension ConnectionHandler {
         if let body = response.spooled, self.wantsBody {
             return self.send(OutgoingBody(body, on: context.eventLoop), isLast: isLast)
         }
+        if let download = response.download { return self.send(download, isLast: isLast, context) }
         if let body = response.body, self.wantsBody {
             guard body.readableBytes <= Spool.blockBytes else {
                 let spool = self.responder.backend.spool
@@ -101,7 +104,7 @@ extension ConnectionHandler {
         }
     }
 
-    private func endResponse(isLast: Bool, _ context: ChannelHandlerContext) {
+    func endResponse(isLast: Bool, _ context: ChannelHandlerContext) {
         guard isLast else {
             self.phase = .idle
             context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
