@@ -226,7 +226,7 @@ let package = Package(
         .target(
             name: "BuiltInJobs",
             dependencies: [
-                "CExpat", "CJobs", "COpenSSL", "FEEL", "Hashing", "JSON", "ProcessKit", nioCore, nioHTTP1,
+                "CExpat", "CJobs", "Compression", "FEEL", "Hashing", "JSON", "ProcessKit", nioCore, nioHTTP1, nioSSL,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
             ],
             path: "Sources/Edges/BuiltInJobs",
@@ -241,7 +241,7 @@ let package = Package(
         .target(
             name: "Channels",
             dependencies: [
-                "Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON",
+                "Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON",
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system"),
             ],
@@ -264,10 +264,10 @@ let package = Package(
         .target(
             name: "CommandLineClient",
             dependencies: [
-                "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "FEEL", "JSON",
-                "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
+                "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "Compression", "FEEL",
+                "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                nioSSL, yams,
+                nioSSL,
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system"),
             ],
@@ -483,7 +483,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "Authentication", "Bundles", "Identity",
+                "Authentication", "BuiltInJobs", "Bundles", "Compression", "Identity",
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL",
                 "HTTPAPI", "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
                 "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
@@ -527,7 +527,7 @@ let package = Package(
         ),
         .testTarget(
             name: "BuiltInJobsTests",
-            dependencies: ["BuiltInJobs", "FEEL", "JSON", "ProcessKit"],
+            dependencies: ["BuiltInJobs", "Compression", "FEEL", "JSON", "ProcessKit"],
             path: "Tests/Edges/BuiltInJobsTests",
             exclude: ["shop.py"],
             swiftSettings: settings

@@ -1,5 +1,5 @@
 /* The keeper is a fork of a process with threads, so it makes system calls and nothing else: no allocation, no lock.
- * That is why it is in C (decision 160). */
+ * That is why it is in C (decision 160). It runs one program after the other: that fork is dear (decision 164). */
 #define _GNU_SOURCE
 #include "CJobs.h"
 
@@ -9,7 +9,9 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -18,8 +20,23 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The keeper's descriptors. The program gets the first four. */
-enum { INPUT, OUTPUT, ERRORS, PROGRESS, CONTROL, DIRECTORY, DESCRIPTORS };
+/* What comes with an order. The program gets the first four, under these numbers. */
+enum { INPUT, OUTPUT, ERRORS, PROGRESS, DIRECTORY, TEXTS, DESCRIPTORS };
+
+/* The keeper's end of its socket. It has the numbers below, too, so that nothing of an order lands there. */
+enum { CONTROL = PROGRESS + 1 };
+
+/* The file TEXTS has room for the pointers to the arguments and the environment, then the path and these texts. */
+struct order {
+    /* Without its pointers and its folder. */
+    struct cjobs_program program;
+    size_t arguments, variables, bytes;
+};
+
+union rights {
+    struct cmsghdr head;
+    char room[CMSG_SPACE(DESCRIPTORS * sizeof(int))];
+};
 
 /* What cannot be killed, like a process that hangs in a disk or belongs to another user, is given up after this. */
 static const int64_t sweep_milliseconds = 5000;
@@ -94,6 +111,7 @@ static void sweep(struct cjobs_report *report)
         kill_children();
         poll(NULL, 0, 2);
     }
+    report->is_idle = !reap(report, &report->leftovers);
 }
 
 static bool limit(int resource, uint64_t soft, uint64_t hard)
@@ -102,11 +120,15 @@ static bool limit(int resource, uint64_t soft, uint64_t hard)
 }
 
 /* Returns only if it fails. */
-static void become(const struct cjobs_program *program)
+static void become(const struct cjobs_program *program, const int *descriptors)
 {
+    for (int place = 0; place < CONTROL; place++) {
+        if (dup2(descriptors[place], place) < 0)
+            return;
+    }
     sigset_t none;
     sigemptyset(&none);
-    if (setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && fchdir(DIRECTORY) == 0
+    if (setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && fchdir(descriptors[DIRECTORY]) == 0
         && limit(RLIMIT_AS, program->memory_bytes, program->memory_bytes)
         && limit(RLIMIT_CPU, program->cpu_seconds, program->cpu_seconds + 1)
         && limit(RLIMIT_FSIZE, program->file_bytes, program->file_bytes)
@@ -114,12 +136,12 @@ static void become(const struct cjobs_program *program)
         execve(program->path, program->arguments, program->environment);
 }
 
-static void launch(const struct cjobs_program *program, struct cjobs_report *report)
+static void launch(const struct cjobs_program *program, const int *descriptors, struct cjobs_report *report)
 {
     volatile int error = 0;
     pid_t child = vfork();
     if (child == 0) {
-        become(program);
+        become(program, descriptors);
         error = errno;
         _exit(127);
     }
@@ -153,25 +175,65 @@ static void watch(const struct cjobs_program *program, int endings, struct cjobs
     }
 }
 
-/* Leaves the keeper with these descriptors in their places, and no other of the runner's. */
-static void arrange(int *descriptors)
+/* Leaves the keeper with its socket, and no other descriptor of the runner's. */
+static void arrange(int control)
 {
-    for (int place = 0; place < DESCRIPTORS; place++)
-        descriptors[place] = fcntl(descriptors[place], F_DUPFD, DESCRIPTORS);
-    for (int place = 0; place < DESCRIPTORS; place++) {
-        if (dup3(descriptors[place], place, place < CONTROL ? 0 : O_CLOEXEC) < 0)
+    control = fcntl(control, F_DUPFD, CONTROL + 1);
+    for (int place = 0; place <= CONTROL; place++) {
+        if (dup3(control, place, O_CLOEXEC) < 0)
             _exit(1);
     }
     struct rlimit files;
-    if (syscall(SYS_close_range, DESCRIPTORS, ~0U, 0) == 0 || getrlimit(RLIMIT_NOFILE, &files) != 0)
+    if (syscall(SYS_close_range, CONTROL + 1, ~0U, 0) == 0 || getrlimit(RLIMIT_NOFILE, &files) != 0)
         return;
-    for (rlim_t descriptor = DESCRIPTORS; descriptor < files.rlim_cur; descriptor++)
+    for (rlim_t descriptor = CONTROL + 1; descriptor < files.rlim_cur; descriptor++)
         close((int) descriptor);
 }
 
-static _Noreturn void keep(const struct cjobs_program *program, int *descriptors)
+/* Returns false when the runner is gone, or has had nothing to do for long. */
+static bool await_order(struct order *order, int *descriptors)
 {
-    arrange(descriptors);
+    while (poll(&(struct pollfd) {CONTROL, POLLIN, 0}, 1, 2 * CJOBS_IDLE_MILLISECONDS) > 0) {
+        union rights rights;
+        struct iovec piece = {order, sizeof *order};
+        struct msghdr message = {
+            .msg_iov = &piece, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
+        ssize_t count = recvmsg(CONTROL, &message, MSG_CMSG_CLOEXEC);
+        /* It was meant for the program before. */
+        if (count == sizeof(int64_t))
+            continue;
+        if (count != sizeof *order || message.msg_controllen == 0
+            || rights.head.cmsg_len != CMSG_LEN(DESCRIPTORS * sizeof(int)))
+            return false;
+        memcpy(descriptors, CMSG_DATA(&rights.head), DESCRIPTORS * sizeof(int));
+        return true;
+    }
+    return false;
+}
+
+static void launch_order(struct order *order, const int *descriptors, struct cjobs_report *report)
+{
+    char **pointers = mmap(NULL, order->bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE, descriptors[TEXTS], 0);
+    if (pointers == MAP_FAILED) {
+        report->error = errno;
+        return;
+    }
+    size_t count = order->arguments + order->variables + 2;
+    char *text = (char *) (pointers + count);
+    order->program.path = text;
+    for (size_t place = 0; place < count - 1; place++) {
+        if (place != order->arguments)
+            pointers[place] = text += strlen(text) + 1;
+    }
+    order->program.arguments = pointers;
+    order->program.environment = pointers + order->arguments + 1;
+    launch(&order->program, descriptors, report);
+    munmap(pointers, order->bytes);
+}
+
+static _Noreturn void keep(int control)
+{
+    arrange(control);
     setsid();
     prctl(PR_SET_NAME, "job-keeper");
     prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -180,51 +242,113 @@ static _Noreturn void keep(const struct cjobs_program *program, int *descriptors
     sigset_t children;
     sigemptyset(&children);
     sigaddset(&children, SIGCHLD);
-    int endings = signalfd(-1, &children, SFD_NONBLOCK | SFD_CLOEXEC);
-    struct cjobs_report report = {.status = SIGKILL, .is_late = cjobs_now() >= program->deadline};
-    if (!report.is_late)
-        launch(program, &report);
-    for (int place = 0; place < CONTROL; place++)
-        close(place);
-    if (report.program > 0 && report.error == 0) {
+    int endings = signalfd(-1, &children, SFD_NONBLOCK | SFD_CLOEXEC), descriptors[DESCRIPTORS];
+    struct order order;
+    struct cjobs_report report = {.is_idle = true};
+    while (report.is_idle && await_order(&order, descriptors)) {
+        report = (struct cjobs_report) {.status = SIGKILL, .is_late = cjobs_now() >= order.program.deadline};
+        if (!report.is_late)
+            launch_order(&order, descriptors, &report);
+        for (int place = 0; place < DESCRIPTORS; place++)
+            close(descriptors[place]);
+        if (report.program > 0 && report.error == 0) {
+            send(CONTROL, &report, sizeof report, MSG_NOSIGNAL);
+            watch(&order.program, endings, &report);
+        }
+        sweep(&report);
+        report.is_over = true;
         send(CONTROL, &report, sizeof report, MSG_NOSIGNAL);
-        watch(program, endings, &report);
     }
-    sweep(&report);
-    report.is_over = true;
-    send(CONTROL, &report, sizeof report, MSG_NOSIGNAL);
     _exit(0);
+}
+
+/* From here on: the runner's side. */
+
+int cjobs_hire(struct cjobs_keeper *keeper)
+{
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+        return errno;
+    /* The keeper never runs a handler of the runner's, and only SIGKILL ends it. */
+    sigset_t all, before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    pid_t child = fork();
+    if (child == 0)
+        keep(ends[1]);
+    int error = errno;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    close(ends[1]);
+    if (child < 0) {
+        close(ends[0]);
+        return error;
+    }
+    fcntl(ends[0], F_SETFL, O_NONBLOCK);
+    *keeper = (struct cjobs_keeper) {.identifier = child, .control = ends[0]};
+    return 0;
+}
+
+/* Returns the file, or -1. They go by a file because they may be longer than a message. */
+static int write_texts(const struct cjobs_program *program, struct order *order)
+{
+    size_t bytes = strlen(program->path) + 1;
+    while (program->arguments[order->arguments])
+        bytes += strlen(program->arguments[order->arguments++]) + 1;
+    while (program->environment[order->variables])
+        bytes += strlen(program->environment[order->variables++]) + 1;
+    size_t room = (order->arguments + order->variables + 2) * sizeof(char *);
+    order->bytes = room + bytes;
+    char *block = calloc(1, order->bytes);
+    if (!block)
+        return -1;
+    char *end = stpcpy(block + room, program->path);
+    for (size_t place = 0; place < order->arguments; place++)
+        end = stpcpy(end + 1, program->arguments[place]);
+    for (size_t place = 0; place < order->variables; place++)
+        end = stpcpy(end + 1, program->environment[place]);
+    int file = memfd_create("job", MFD_CLOEXEC);
+    if (file >= 0 && write(file, block, order->bytes) != (ssize_t) order->bytes) {
+        close(file);
+        file = -1;
+        errno = ENOMEM;
+    }
+    free(block);
+    return file;
+}
+
+static bool send_order(int control, struct order *order, const int *descriptors)
+{
+    union rights rights = {.room = {0}};
+    rights.head.cmsg_len = CMSG_LEN(DESCRIPTORS * sizeof(int));
+    rights.head.cmsg_level = SOL_SOCKET;
+    rights.head.cmsg_type = SCM_RIGHTS;
+    memcpy(CMSG_DATA(&rights.head), descriptors, DESCRIPTORS * sizeof(int));
+    struct iovec piece = {order, sizeof *order};
+    struct msghdr message = {
+        .msg_iov = &piece, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
+    return sendmsg(control, &message, MSG_NOSIGNAL) == sizeof *order;
 }
 
 int cjobs_start(const struct cjobs_program *program, struct cjobs_keeper *keeper)
 {
+    struct order order = {.program = *program};
     int own[DIRECTORY], theirs[DESCRIPTORS] = {[DIRECTORY] = program->directory}, made = 0, ends[2];
-    for (; made < DIRECTORY; made++) {
-        if ((made == CONTROL ? socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) : pipe2(ends, O_CLOEXEC)))
-            break;
+    if ((theirs[TEXTS] = write_texts(program, &order)) < 0)
+        return errno;
+    for (; made < DIRECTORY && pipe2(ends, O_CLOEXEC) == 0; made++) {
         own[made] = ends[made == INPUT];
         theirs[made] = ends[made != INPUT];
         fcntl(own[made], F_SETFL, O_NONBLOCK);
     }
-    pid_t child = -1;
-    int error = errno;
-    if (made == DIRECTORY) {
-        /* The keeper never runs a handler of the runner's, and only SIGKILL ends it. */
-        sigset_t all, before;
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before);
-        if ((child = fork()) == 0)
-            keep(program, theirs);
-        error = errno;
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
-    }
+    int error = made == DIRECTORY && send_order(keeper->control, &order, theirs) ? 0 : errno;
+    close(theirs[TEXTS]);
     for (int place = 0; place < made; place++) {
         close(theirs[place]);
-        if (child < 0)
+        if (error != 0)
             close(own[place]);
     }
-    if (child < 0)
-        return error;
-    *keeper = (struct cjobs_keeper) {child, own[INPUT], own[OUTPUT], own[ERRORS], own[PROGRESS], own[CONTROL]};
-    return 0;
+    if (error == 0)
+        *keeper = (struct cjobs_keeper) {
+            keeper->identifier, own[INPUT], own[OUTPUT], own[ERRORS], own[PROGRESS], keeper->control};
+    return error;
 }

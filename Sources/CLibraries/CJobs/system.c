@@ -40,3 +40,9 @@ ptrdiff_t cjobs_find(const void *bytes, size_t count, const void *needle, size_t
     const char *found = memmem(bytes, count, needle, length);
     return found ? found - (const char *) bytes : -1;
 }
+
+ptrdiff_t cjobs_find_last(const void *bytes, size_t count, int byte)
+{
+    const char *found = count > 0 ? memrchr(bytes, byte, count) : NULL;
+    return found ? found - (const char *) bytes : -1;
+}

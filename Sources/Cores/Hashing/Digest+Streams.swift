@@ -13,15 +13,27 @@ extension Digest {
     ///
     /// - Parameter fill: writes the next piece into the buffer and returns its length; 0 at the end.
     package static func ofPieces(_ fill: (inout [UInt8]) throws -> Int) rethrows -> [UInt8] {
-        let context = EVP_MD_CTX_new()
-        defer { EVP_MD_CTX_free(context) }
-        var (buffer, hash) = ([UInt8](repeating: 0, count: 256 << 10), [UInt8](repeating: 0, count: 32))
-        var isDone = EVP_DigestInit_ex(context, EVP_sha256(), nil) == 1
-        while case let count = try fill(&buffer), count > 0 {
-            isDone = isDone && EVP_DigestUpdate(context, buffer, count) == 1
+        var buffer = [UInt8](repeating: 0, count: 256 << 10)
+        let hash = try ofStream(by: "sha256") { add in
+            while case let count = try fill(&buffer), count > 0 { add(buffer[..<count]) }
         }
-        isDone = isDone && EVP_DigestFinal_ex(context, &hash, nil) == 1
-        precondition(isDone, "Expected OpenSSL to have SHA-256")
+        guard let hash else { preconditionFailure("Expected OpenSSL to have SHA-256") }
         return hash
+    }
+
+    /// The same by any algorithm; nil if this machine's OpenSSL does not have it.
+    ///
+    /// - Parameter feed: hands each piece to the function that it gets.
+    package static func ofStream(by algorithm: String, _ feed: ((ArraySlice<UInt8>) -> Void) throws -> Void) rethrows
+        -> [UInt8]?
+    {
+        guard let context = EVP_MD_CTX_new() else { return nil }
+        defer { EVP_MD_CTX_free(context) }
+        guard EVP_DigestInit_ex(context, EVP_get_digestbyname(algorithm), nil) == 1 else { return nil }
+        var (hash, count, isDone) = ([UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE)), UInt32(0), true)
+        try feed { piece in
+            isDone = isDone && piece.withUnsafeBytes { EVP_DigestUpdate(context, $0.baseAddress, $0.count) } == 1
+        }
+        return isDone && EVP_DigestFinal_ex(context, &hash, &count) == 1 ? Array(hash.prefix(Int(count))) : nil
     }
 }

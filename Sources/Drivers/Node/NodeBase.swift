@@ -20,6 +20,7 @@ struct NodeBase: Sendable {
     let crashFile: CrashFile
     let blame: CrashBlame
     let damages: DamageWatch
+    let jobLogs: JobLogShelf
     /// For what reads states and blocks.
     let queryThreads = NIOThreadPool(numberOfThreads: 4)
     let logger: Logger
@@ -48,6 +49,11 @@ struct NodeBase: Sendable {
         self.logger = logger
         blame = CrashBlame(file: crashFile) { groups.post($0, $1) }
         damages = DamageWatch(logger: logger) { groups.post($0, .damageFound($1)) }
+        jobLogs = JobLogShelf(
+            folder: "\(folder.path)/job-logs",
+            retention: configuration.historyRetention,
+            room: configuration.jobLogBytes
+        )
         log = try Self.openLog(folder, onFailure: configuration.onFailure)
     }
 

@@ -31,6 +31,8 @@ package struct NodeConfiguration: Sendable {
     package var actsAsNextRelease = false
     /// Filled by whoever writes the log.
     package var recentLog = RecentLog()
+    /// What the whole logs of jobs may take on the disk.
+    package var jobLogBytes: Int64 = 4 << 30
     /// Called when the node cannot go on; it must end the process.
     package var onFailure: @Sendable (String) -> Void
 

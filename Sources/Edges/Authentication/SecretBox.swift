@@ -18,9 +18,16 @@ package struct SecretBox: Sendable {
         guard !keys.isEmpty, keys.count == lines.count else { return nil }
     }
 
-    /// - Parameter context: what the secret belongs to. It opens only with the same.
-    package func seal(_ secret: [UInt8], context: [UInt8]) -> String {
-        let nonce = SecretHash.randomBytes(Self.nonceBytes)
+    /// - Parameters:
+    ///   - context: what the secret belongs to. It opens only with the same.
+    ///   - isRepeatable: whether the same secret and context give the same text. The nonce is then their signature,
+    ///     under a key that is used for nothing else.
+    package func seal(_ secret: [UInt8], context: [UInt8], isRepeatable: Bool = false) -> String {
+        let nonceKey = Digest.signature(of: Array("nonce".utf8), key: keys[0])
+        let nonce =
+            isRepeatable
+            ? Array(Digest.signature(of: Digest.of(context) + secret, key: nonceKey).prefix(Self.nonceBytes))
+            : SecretHash.randomBytes(Self.nonceBytes)
         var tag = [UInt8](repeating: 0, count: Self.tagBytes)
         guard let body = Self.apply(secret, key: keys[0], nonce: nonce, context: context, tag: &tag, encrypts: true)
         else { preconditionFailure("Expected OpenSSL to have AES-256-GCM") }

@@ -3,7 +3,7 @@ import Synchronization
 
 /// Does slow work one piece at a time, on a thread that serves no connection. However much is asked of it, it takes one
 /// core at most and keeps a bounded queue.
-final class SlowLane: Sendable {
+package final class SlowLane: Sendable {
     private struct Job {
         let rank: Int
         /// Called with false if the job is turned away.
@@ -15,14 +15,14 @@ final class SlowLane: Sendable {
     /// By rank, and within a rank in the order in which they came.
     private let jobs = Mutex<[Job]>([])
 
-    init(_ name: String, limit: Int) {
+    package init(_ name: String, limit: Int) {
         self.limit = limit
         queue = DispatchQueue(label: name)
     }
 
     /// - Parameter rank: lower ones go first, and the highest is turned away when the queue is full.
     /// - Returns: nil if it was turned away.
-    func run<Value: Sendable>(rank: Int = 0, _ work: @escaping @Sendable () -> Value) async -> Value? {
+    package func run<Value: Sendable>(rank: Int = 0, _ work: @escaping @Sendable () -> Value) async -> Value? {
         await withCheckedContinuation { waiter in
             let job = Job(rank: rank) { waiter.resume(returning: $0 ? work() : nil) }
             let surplus = jobs.withLock { jobs -> Job? in

@@ -12,6 +12,8 @@ package struct Allowances: Sendable {
     /// `HOST`, `HOST:PORT`, `*.DOMAIN` or `*`.
     package var hosts: [String] = []
     package var folders: [String] = []
+    /// Files with certificates that HTTPS trusts beside those of the system.
+    package var authorities: [String] = []
 
     package init() {}
 }
@@ -25,6 +27,7 @@ package struct BuiltInJobs: Sendable {
     private let commands: AllowedCommands
     private let web: WebClient
     private let zones: any TimeZoneRules
+    private let bookmarks = RowBookmarks()
 
     /// Makes them ready for the time of `body`.
     package static func with<Value>(
@@ -34,7 +37,9 @@ package struct BuiltInJobs: Sendable {
     ) async throws -> Value {
         // A program need not read its input.
         signal(SIGPIPE, SIG_IGN)
-        return try await HTTPClient.withHTTPClient(configuration: WebClient.configuration) { client in
+        return try await HTTPClient.withHTTPClient(
+            configuration: WebClient.configuration(trusting: allowances.authorities)
+        ) { client in
             try await body(
                 BuiltInJobs(
                     folders: AllowedFolders(allowances.folders),
@@ -57,7 +62,8 @@ package struct BuiltInJobs: Sendable {
         switch kind {
         case "shell": result = try await onOwnThread { try ShellJob(value, commands, folders).run(attempt) }
         case "http": result = try await HTTPJob(value, web, folders, attempt).run()
-        case "file": result = try await onOwnThread { try FileJob(value, folders, attempt).run() }
+        case "file":
+            result = try await onOwnThread { try FileJob(value, folders, attempt).run(zones: zones, bookmarks) }
         case "transform": result = try await onOwnThread { try TransformJob(value, folders, zones, attempt).run() }
         default: throw JobFailure.unsupported("The job '\(kind)' is not supported by this version of Thalweg")
         }

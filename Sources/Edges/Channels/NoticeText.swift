@@ -1,6 +1,6 @@
 import Alarms
-import COpenSSL
 import Foundation
+import Hashing
 import Health
 import Identifiers
 import JSON
@@ -68,13 +68,10 @@ struct NoticeText {
     }
 
     /// As Standard Webhooks 1.0 has them.
-    func webhookHeaders(body: String, key: [UInt8]) throws -> [String] {
+    func webhookHeaders(body: String, key: [UInt8]) -> [String] {
         let timestamp = Int64(now.timeIntervalSince1970)
         let signed = Array("\(notice.id).\(timestamp).\(body)".utf8)
-        var signature = [UInt8](repeating: 0, count: 32)
-        guard HMAC(EVP_sha256(), key, Int32(key.count), signed, signed.count, &signature, nil) != nil else {
-            throw ChannelFailure("OpenSSL cannot sign the notification")
-        }
+        let signature = Digest.signature(of: signed, key: key)
         return [
             "Content-Type: application/cloudevents+json", "webhook-id: \(notice.id)", "webhook-timestamp: \(timestamp)",
             "webhook-signature: v1,\(Data(signature).base64EncodedString())",

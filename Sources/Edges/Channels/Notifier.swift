@@ -31,7 +31,7 @@ package struct Notifier: Sendable {
         switch destination {
         case .webhook(let endpoint, let key):
             let body = text.cloudEvent
-            transfer = Transfer(endpoint: endpoint, headers: try text.webhookHeaders(body: body, key: key), body: body)
+            transfer = Transfer(endpoint: endpoint, headers: text.webhookHeaders(body: body, key: key), body: body)
         case .mail(let endpoint, let envelope):
             transfer = Transfer(endpoint: endpoint, body: text.mail(envelope), envelope: envelope)
         case .alertmanager(let endpoint):

@@ -84,7 +84,7 @@ package enum HTTPAPI {
             + ExpressionRoutes.routes + BatchRoutes.routes + AlarmRoutes.routes + NodeRoutes.routes
             + BackupRoutes.routes + SettingRoutes.routes + ScheduleRoutes.routes + BundleRoutes.routes
             + VariableRoutes.routes + UserTaskRoutes.routes + ClusterRoutes.routes + AdministrationRoutes.routes
-            + PlacementRoutes.routes + RunnerRoutes.routes + ConnectionRoutes.routes
+            + PlacementRoutes.routes + RunnerRoutes.routes + WholeLogRoutes.routes + ConnectionRoutes.routes
             + ComparisonRoutes.routes + QuarantineRoutes.routes + OperationRoutes.routes + UnsupportedRoutes.routes
             + ConsoleRoutes.routes + EventRoutes.routes + AboutRoutes.routes + FleetRoutes.routes
     }

@@ -1,4 +1,5 @@
 package import Authentication
+package import Gateway
 
 /// What the routes for runners and connections need of a node.
 package struct RunnerServices: Sendable {
@@ -8,6 +9,9 @@ package struct RunnerServices: Sendable {
     package var secrets: SecretBox?
     /// Tries a connection, given as the JSON that a runner would get.
     package var test: (@Sendable ([UInt8]) async -> (works: Bool, detail: String))?
+    package var wholeLogs: (any JobLogGateway)?
+    /// What the node's own runner adds to `/metrics`.
+    package var metrics: (@Sendable () -> String)?
 
     package init() {}
 }

@@ -17,6 +17,9 @@ package struct JobClaim: AnswerKind, FieldCoded {
     package var age: Int64 = 0
     /// The connection that its arguments name.
     package var connection: String?
+    package var rootInstanceKey = Key(0)
+    /// Which activation of the job the lease is of, from 1.
+    package var attempt: Int32 = 0
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("type", &type)
@@ -26,6 +29,8 @@ package struct JobClaim: AnswerKind, FieldCoded {
         try visitor.field("processInstanceKey", &processInstanceKey)
         try visitor.field("age", &age)
         try visitor.field("connection", &connection)
+        try visitor.field("rootProcessInstanceKey", &rootInstanceKey)
+        try visitor.field("attempt", &attempt)
     }
 
     package var receipt: Receipt? { nil }
@@ -86,11 +91,16 @@ package struct ShowClaim: CommandKind, FieldCoded {
     package static let blank = Self(.blank)
 
     private var lease: JobLeaseReference
+    private var mayBeOver: Bool
 
-    package init(_ lease: JobLeaseReference) { self.lease = lease }
+    /// - Parameter mayBeOver: whether an earlier lease will do, as for a log.
+    package init(_ lease: JobLeaseReference, mayBeOver: Bool = false) {
+        (self.lease, self.mayBeOver) = (lease, mayBeOver)
+    }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try lease.fields(&visitor)
+        try visitor.field("mayBeOver", &mayBeOver)
     }
 
     package var group: GroupID { 1 }
@@ -102,18 +112,21 @@ package struct ShowClaim: CommandKind, FieldCoded {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let state = transaction.state
         let (job, attempt) = try lease.resolve(in: state)
-        guard job.state == .activated, attempt == job.activations else {
+        guard mayBeOver || job.state == .activated && attempt == job.activations else {
             throw Rejection(.invalidState, "Expected the present lease of job \(job.key), but got one that is over")
         }
         let with = try state.variable("with", scope: job.elementInstanceKey, processInstance: job.processInstanceKey)
+        let (instance, processID) = try state.origin(of: job)
         let claim = JobClaim(
             type: job.type,
             tenantID: job.tenantID,
-            processID: try state.origin(of: job).processID,
+            processID: processID,
             elementID: job.elementID,
             processInstanceKey: job.processInstanceKey,
             age: transaction.now.rawValue - job.createdAt.rawValue,
-            connection: with.flatMap { Self.connection(in: $0.value) }
+            connection: with.flatMap { Self.connection(in: $0.value) },
+            rootInstanceKey: instance.rootInstanceKey,
+            attempt: attempt
         )
         return .content(claim)
     }

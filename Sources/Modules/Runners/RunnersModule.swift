@@ -35,7 +35,11 @@ package final class RunnerUpkeep: ModuleRuntime {
     package func nextDueTime(_ state: any GroupState) throws -> GroupTime? {
         let log = try state.rows(JobLogRecord.self).scan(limit: 1).map(\.expiresAt)
         let lock = try state.rows(LockRecord.self).scan(LockRecord.byExpiry, limit: 1).map(\.expiresAt)
-        return (log + lock).min()
+        // While that is quarantined it would be due for ever.
+        guard let time = (log + lock).min(),
+            try state.quarantine(subject: Quarantine.subject(ofUpkeep: DropExpired.blank.mark)) == nil
+        else { return nil }
+        return time
     }
 }
 

@@ -16,10 +16,10 @@ extension Module {
         ],
         commands: [
             SaveSchedule.self, DeleteSchedule.self, PauseSchedule.self, RunSchedule.self, BackfillSchedule.self,
-            ChangeCalendar.self, PreviewSchedule.self, DeliverWebhook.self, OfferFile.self,
+            ChangeCalendar.self, PreviewSchedule.self, DeliverWebhook.self, OfferFile.self, ShowWebhookSecret.self,
         ],
         internalCommands: [AdvanceSchedule.self, FollowCalendar.self, HaltSchedule.self, ForgetDeliveries.self],
-        answers: [ScheduleAnswer.self, SchedulePreview.self, FileVerdict.self],
+        answers: [ScheduleAnswer.self, SchedulePreview.self, FileVerdict.self, WebhookSecret.self],
         metrics: [
             EventMetric(.runsStarted, "thalweg_schedule_runs_started_total", "Runs that schedules have started."),
             EventMetric(.runsFailed, "thalweg_schedule_runs_failed_total", "Runs that could not be started."),

@@ -14,7 +14,7 @@ struct ThalwegBench: ParsableCommand {
         subcommands: [
             RunCommand.self, WaitingCommand.self, ReadsCommand.self, SoakCommand.self, RetentionCommand.self,
             MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self, RecoveryCommand.self,
-            GroupsCommand.self, LoginCommand.self,
+            GroupsCommand.self, LoginCommand.self, JobsCommand.self,
         ],
         defaultSubcommand: RunCommand.self
     )

@@ -2,6 +2,7 @@ import ArgumentParser
 import Authentication
 import CommandLineClient
 import Foundation
+import Gateway
 import Glibc
 import HTTPAPI
 import Logging
@@ -36,6 +37,15 @@ struct OwnRunnerOptions: ParsableArguments {
     )
     var runnerAllowFolder: [String] = []
 
+    @Option(
+        help: ArgumentHelp("Certificates that HTTP jobs trust beside the system's; repeatable.", valueName: "file"),
+        completion: .file()
+    )
+    var runnerTrust: [String] = []
+
+    @Option(help: ArgumentHelp("What this node keeps of the whole logs of jobs, compressed.", valueName: "number"))
+    var jobLogMegabytes = 4_096
+
     @Option(help: ArgumentHelp("How many jobs of each type it works on at the same time.", valueName: "count"))
     var runnerParallel = RunnerSettings().parallel
 
@@ -44,8 +54,8 @@ struct OwnRunnerOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The key that secrets of connections are encrypted with, the same on all nodes. Make one with: "
-                + "openssl rand -hex 32",
+            "The key that secrets of connections and webhooks are encrypted with, the same on all nodes. "
+                + "Make one with: openssl rand -hex 32",
             valueName: "file"
         ),
         completion: .file()
@@ -56,11 +66,15 @@ struct OwnRunnerOptions: ParsableArguments {
         var settings = RunnerSettings()
         (settings.labels, settings.commands, settings.hosts) = (runnerLabel, runnerAllowCommand, runnerAllowHost)
         (settings.folders, settings.parallel, settings.lease) = (runnerAllowFolder, runnerParallel, runnerLease)
+        settings.authorities = runnerTrust
         return settings
     }
 
     func validate() throws {
         try settings.validate()
+        guard (0...1 << 30).contains(jobLogMegabytes) else {
+            throw ValidationError("Expected --job-log-megabytes of 0 to \(1 << 30), but got \(jobLogMegabytes).")
+        }
         guard isOn || (runnerLabel + runnerAllowCommand + runnerAllowFolder).isEmpty else {
             throw ValidationError("Expected --runner beside the runner's labels, commands and folders.")
         }
@@ -105,8 +119,12 @@ struct OwnRunnerOptions: ParsableArguments {
 
     /// The runner, and a door of its own on loopback: there it needs no certificate and no account, whatever clients
     /// need, and nobody else gets in (decision 160). In the order of their start.
-    func runner(of node: ThalwegNode, _ api: HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger) -> [any Service]
+    ///
+    /// - Parameter api: is told of the node's logs, and of the runner.
+    func runner(of node: ThalwegNode, _ api: inout HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger)
+        -> [any Service]
     {
+        api.runners.wholeLogs = node.inspection
         guard isOn else { return [] }
         let token = SecretHash.randomText(bytes: 32)
         var access = Gatekeeper.Settings()
@@ -130,6 +148,7 @@ struct OwnRunnerOptions: ParsableArguments {
         let supervisor = RunnerSupervisor(settings, token: token) {
             logger.warning("news of the runner", metadata: ["runner": "\($0)"])
         }
+        api.runners.metrics = { supervisor.metricsText }
         return [LastAuditEntries(gate: gate), door, OwnRunner(supervisor: supervisor, ports: ports)]
     }
 }

@@ -197,6 +197,7 @@ struct ServeCommand: AsyncParsableCommand {
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
         configuration.actsAsNextRelease = actAsNextRelease
+        configuration.jobLogBytes = Int64(runner.jobLogMegabytes) << 20
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         try await serve(configuration, until: stop, logger: logger)
@@ -253,7 +254,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func serve(_ configuration: NodeConfiguration, until stop: StopRequest, logger: Logger) async throws {
         let (data, host) = (data, host)
-        let api = try apiConfiguration()
+        var api = try apiConfiguration()
         let node: ThalwegNode
         do {
             node = try await ThalwegNode.start(configuration: configuration, logger: logger)
@@ -261,6 +262,7 @@ struct ServeCommand: AsyncParsableCommand {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
         let gate = try await access.login.gate(of: node, data: data, isLocal: access.isLocal(host: host), logger)
+        let ownRunner = runner.runner(of: node, &api, hasTenants: access.login.multiTenancy, logger)
         let server = HTTPAPI.makeServer(
             configuration: api,
             commands: node.commands,
@@ -272,7 +274,7 @@ struct ServeCommand: AsyncParsableCommand {
             gate: gate,
             console: try await console.services(of: node, data: data),
             logger: logger,
-            onServerRunning: { port in
+            onServerRunning: { [api] port in
                 node.setPort(port)
                 let shownHost = host.contains(":") ? "[\(host)]" : host
                 let url = "\(api.tls == nil ? "http" : "https")://\(shownHost):\(port)"
@@ -292,9 +294,7 @@ struct ServeCommand: AsyncParsableCommand {
                     .init(service: Reload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
                 ]
-                    + runner.runner(of: node, api, hasTenants: access.login.multiTenancy, logger).map {
-                        .init(service: $0)
-                    }
+                    + ownRunner.map { .init(service: $0) }
                     + (opening.map { [.init(service: $0)] } ?? []),
                 logger: logger
             )

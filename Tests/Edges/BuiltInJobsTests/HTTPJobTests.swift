@@ -9,16 +9,23 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct HTTPJobTests {
     private static func withShop(
         hosts: [String] = ["127.0.0.1"],
+        certificateAndKey: [String] = [],
+        authorities: [String] = [],
         _ body: (Workbench, _ url: String) async throws -> Void
     ) async throws {
-        try await Workbench.with(hosts: hosts) { bench async throws in
+        try await Workbench.with(hosts: hosts, authorities: authorities) { bench async throws in
             let (script, output) = (#filePath.replacing("HTTPJobTests.swift", with: "shop.py"), "\(bench.outside)/port")
-            let shop = try ChildProcess(["python3", script], input: .pipe, output: .file(output), errors: "/dev/null")
+            let shop = try ChildProcess(
+                ["python3", script] + certificateAndKey,
+                input: .pipe,
+                output: .file(output),
+                errors: "/dev/null"
+            )
             defer { shop.kill() }
             let port = try await onOwnThread {
                 waitFor(seconds: 60) { Files.text(output).flatMap { Int($0.dropLast()) } }
             }
-            try await body(bench, "http://127.0.0.1:\(try #require(port))")
+            try await body(bench, "\(certificateAndKey.isEmpty ? "http" : "https")://127.0.0.1:\(try #require(port))")
         }
     }
 
@@ -42,6 +49,29 @@ import Testing
                 #expect(result["body"].compact == seen)
                 #expect(attempt.wholeLog().map(\.text) == ["POST \(url)/api/echo: 200\n"])
             }
+        }
+    }
+
+    @Test func `HTTPS needs a certificate that is trusted, and that is for the host`() async throws {
+        let folder = try Files.makeTemporaryFolder()
+        defer { Files.removeTree(folder) }
+        let files = ["\(folder)/certificate", "\(folder)/key"]
+        let words = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop -addext "
+        let command = (words + "subjectAltName=DNS:localhost").split(separator: " ").map(String.init)
+        try await onOwnThread { _ = try CommandResult.require(command + ["-out", files[0], "-keyout", files[1]]) }
+        func with(_ url: String, host: String) -> String {
+            #"{"url":"\#(url.replacing("127.0.0.1", with: host))/a?b=c"}"#
+        }
+
+        try await Self.withShop(hosts: ["*"], certificateAndKey: files, authorities: [files[0]]) {
+            bench,
+            url async throws in
+            #expect(try await bench.run("http", with(url, host: "localhost"))["body"]["query"].text("b") == "c")
+            #expect(try await bench.failure("http", with(url, host: "127.0.0.1")).code == "NETWORK")
+        }
+        try await Self.withShop(hosts: ["*"], certificateAndKey: files) { bench, url async throws in
+            let failure = try await bench.failure("http", with(url, host: "localhost"))
+            #expect(failure.code == "NETWORK" && failure.text.contains("--trust"), "\(failure)")
         }
     }
 

@@ -1,3 +1,5 @@
+import Compression
+import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
@@ -53,7 +55,61 @@ import Testing
         #expect(output.utf8.count == LogBuffer.headBytes + LogBuffer.tailBytes)
         let omitted = 12 + 100 * piece.count - output.utf8.count
         let others = log.filter { $0.stream != .output }.map(\.text)
-        #expect(others == ["\(omitted) bytes of the log are left out here.\n", "the reason\n"])
+        #expect(others == ["\(omitted) bytes of the log are left out here; --whole shows them.\n", "the reason\n"])
+    }
+
+    @Test func `the whole log has every line once, however its streams are cut, and a short one is not sent`() throws {
+        let attempt = try Workbench.attempt()
+        let line = String(repeating: "x", count: 99_998)
+        var (frames, text, ends) = (FrameStream(), [UInt8](), 0)
+        func collect(isLast: Bool) throws {
+            while let piece = attempt.unsentPiece(isLast: isLast) {
+                try #require(piece.offset == text.count && attempt.unsentPiece(isLast: isLast) == piece)
+                frames.add(piece.frames)
+                while let bytes = frames.next() { (text, ends) = (text + bytes, ends + (bytes.isEmpty ? 1 : 0)) }
+                attempt.forgetPiece()
+            }
+        }
+
+        for number in 1...30 {
+            attempt.write(Array(line.utf8), to: .output)
+            attempt.write(Array("error \(number)\n".utf8), to: .errors)
+            attempt.write(Array("!\n".utf8), to: .output)
+            if number % 7 == 0 { try collect(isLast: false) }
+            if number == 7 { #expect(text.isEmpty) }
+        }
+        attempt.write(Array("no end".utf8), to: .output)
+        try collect(isLast: true)
+
+        let isWhole = text == Array(((1...30).map { "error \($0)\n\(line)!\n" }.joined() + "no end\n").utf8)
+        #expect(isWhole && ends == 1)
+        #expect(WholeLog.lines(of: text, with: Array("r 3".utf8)) == Array("error 3\nerror 30\n".utf8))
+    }
+
+    @Test func `a program waits while its log does, and loses nothing`() async throws {
+        try await Workbench.with { bench async throws in
+            let attempt = try Workbench.attempt()
+            let with = #"{"script":"head -c 24000000 /dev/urandom; touch done","directory":"\#(bench.folder)"}"#
+            async let result = bench.run("shell", with, attempt)
+            #expect(try await onOwnThread { waitFor(seconds: 60) { attempt.isLogBehind ? true : nil } } == true)
+            #expect(bench.names == [])
+
+            var length = 0
+            func collect(isLast: Bool) {
+                while let piece = attempt.unsentPiece(isLast: isLast) {
+                    length += piece.length
+                    attempt.forgetPiece()
+                }
+            }
+            while bench.names.isEmpty {
+                _ = try await onOwnThread { waitFor(seconds: 0.1) { attempt.hasPieces ? true : nil } }
+                collect(isLast: false)
+            }
+            _ = try await result
+            collect(isLast: true)
+
+            #expect((24_000_000...24_000_001).contains(length))
+        }
     }
 
     @Test func `progress of a month makes some hundred entries`() {

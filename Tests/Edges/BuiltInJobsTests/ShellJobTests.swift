@@ -90,6 +90,23 @@ import Testing
         }
     }
 
+    @Test func `a keeper runs one program after another, and one that was killed is replaced`() async throws {
+        try await Workbench.with { bench async throws in
+            var keepers: [String] = []
+            for _ in 0..<50 where Set(keepers).count == keepers.count {
+                keepers.append(try await bench.run("shell", #"{"script":"echo $PPID"}"#).text("output"))
+            }
+            #expect(Set(keepers).count < keepers.count)
+
+            let failure = try await bench.failure("shell", #"{"script":"kill -9 $PPID; sleep 600"}"#)
+
+            #expect(failure.code == "SIGNAL_9")
+            let long = String(repeating: "x", count: 100_000)
+            let with = #"{"script":"echo ${#1} ${#4} $#","arguments":["\#(long)","\#(long)","","\#(long)"]}"#
+            #expect(try await bench.run("shell", with).text("output") == "100000 100000 4")
+        }
+    }
+
     @Test func `limits hold`() async throws {
         try await Workbench.with { bench async throws in
             let limits = #""limits":{"memoryMegabytes":512,"cpuSeconds":9,"fileMegabytes":1,"openFiles":20}"#

@@ -13,6 +13,7 @@ struct Workbench {
     static func with(
         commands: [String] = ["/bin/sh"],
         hosts: [String] = [],
+        authorities: [String] = [],
         _ body: (Workbench) async throws -> Void
     ) async throws {
         let top = try Files.makeTemporaryFolder()
@@ -22,6 +23,7 @@ struct Workbench {
         for path in [folder, outside] { try Files.makeFolder(path) }
         var allowances = Allowances()
         (allowances.commands, allowances.hosts, allowances.folders) = (commands, hosts, [folder])
+        allowances.authorities = authorities
         try await BuiltInJobs.with(allowances) { try await body(Workbench(folder: folder, outside: outside, jobs: $0)) }
     }
 

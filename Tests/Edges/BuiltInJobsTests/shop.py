@@ -1,7 +1,10 @@
-"""A web service for the tests of HTTP jobs. It prints its port, and ends with its input."""
+"""A web service for the tests of HTTP jobs. It prints its port, and ends with its input.
+
+With a certificate and its key as arguments it serves HTTPS."""
 import base64
 import email.utils
 import json
+import ssl
 import sys
 import threading
 import time
@@ -59,6 +62,10 @@ class Shop(BaseHTTPRequestHandler):
 
 
 server = ThreadingHTTPServer(("127.0.0.1", 0), Shop)
+if len(sys.argv) > 1:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*sys.argv[1:])
+    server.socket = context.wrap_socket(server.socket, server_side=True)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 print(server.server_port, flush=True)
 sys.stdin.read()

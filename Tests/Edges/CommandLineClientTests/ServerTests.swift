@@ -153,7 +153,7 @@ private func clientFailure<Result>(_ body: () async throws -> Result) async -> C
                 )
             ),
             onReport: { _ in },
-            onNote: { notes.add($0) }
+            onNote: { notes.add($0.text) }
         )
     }
 

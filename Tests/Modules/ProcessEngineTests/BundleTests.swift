@@ -298,6 +298,31 @@ import Testing
         }
     }
 
+    @Test func `a loop over a file takes it page by page, and counts and collects across the pages`() throws {
+        try scenario { engine in
+            let run = try engine.run(
+                bundle: """
+                    steps:
+                      - id: all
+                        each: {rowsOf: a.csv, delimiter: ";", runner: plant}
+                        steps: [{id: own, set: [=loopCounter, =item]}]
+                        collect: own
+                    """
+            )
+            let source = #"{"action":"rows","path":"a.csv","delimiter":";""#
+
+            let pages = #"{"pages":[{"before":0},{"before":2}]}"#
+            #expect(try engine.answer("thalweg:file@plant", ["result": pages]) == ["with": source + "}"])
+            for (before, items) in [(0, #"["a","b"]"#), (2, #"["c"]"#)] {
+                let asked = try engine.answer("thalweg:file@plant", ["result": #"{"items":\#(items)}"#])
+                #expect(asked == ["with": source + #","page":{"before":\#(before)}}"#])
+            }
+
+            #expect(try engine.instanceState(run) == .completed)
+            #expect(try engine.variables(of: run) == ["all": #"[[1,"a"],[2,"b"],[3,"c"]]"#])
+        }
+    }
+
     @Test func `a bounded loop goes on after its run was suspended`() throws {
         try scenario { engine in
             let run = try engine.run(bundle: "steps: [{each: [1, 2, 3, 4, 5], concurrency: 2, steps: [wait: 1m]}]")

@@ -65,6 +65,38 @@ import Testing
         }
     }
 
+    @Test func `a built-in job that ends its runners loses a retry from its fifth attempt on`() throws {
+        try scenario { engine in
+            let run = try engine.run(bundle: "steps: [{shell: crash, retry: {attempts: 2, delay: 1s}}]")
+            var retries: [Int32] = []
+
+            while try engine.incidents(run).isEmpty, retries.count < 20 {
+                retries.append(try engine.job("thalweg:shell").retries)
+                for _ in 0..<2 { try engine.pass(minutes: 2) }
+            }
+
+            #expect(retries == [2, 2, 2, 2, 2, 1])
+            #expect("\(try engine.incidents(run))".contains("fell silent in attempt 6"))
+        }
+    }
+
+    @Test func `old logs are not due while dropping them is quarantined`() throws {
+        try scenario("service-task") { engine in
+            _ = try engine.start("service-task")
+            try engine.send(Self.append(Self.lease(try engine.job("work").key, 1), 1))
+            #expect(try RunnerUpkeep().nextDueTime(engine.state) != nil)
+
+            let put = try engine.instances.machine.quarantine(
+                DropExpired.blank.mark,
+                reason: "It crashed.",
+                in: engine.state
+            )
+            try engine.schedule(try #require(put))
+
+            #expect(try RunnerUpkeep().nextDueTime(engine.state) == nil)
+        }
+    }
+
     @Test func `a semaphore has as many holders as permits, each for its time`() throws {
         try scenario { engine in
             func holder(_ instance: Int64) -> LockRecord { LockRecord(name: "a", instanceKey: Key(instance)) }

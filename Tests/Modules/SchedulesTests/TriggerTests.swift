@@ -44,13 +44,11 @@ import Testing
         let time = world.now.seconds - age
         let signature = Digest.signature(of: Array("\(id).\(time).\(signing ?? body)".utf8), key: key)
         let others = [[UInt8](repeating: 0, count: 32), []]
-        return DeliverWebhook(
-            address,
-            id: id,
-            timestamp: time,
-            signatures: others + [signature],
-            body: Array(body.utf8)
-        )
+        var request = DeliverWebhook(address, id: id, timestamp: time, body: Array(body.utf8))
+        // As a node does, but the secret is stored as it is.
+        let stored = (try? world.send(ShowWebhookSecret(address)))?.as(WebhookSecret.self)?.sealed ?? []
+        _ = request.verify(others + [signature], key: stored, sealed: stored)
+        return request
     }
 
     private func outcome(_ request: DeliverWebhook) throws -> ScheduleAnswer.Outcome? {
@@ -87,6 +85,17 @@ import Testing
 
         #expect(Set(answers).count == 1 && answers[0].contains("signed with the secret"))
         #expect(try outcome(request("a")) == .created && world.schedule.progress.reason == nil)
+    }
+
+    @Test func `a request is refused if the secret has changed since a node checked it`() throws {
+        try saveWebhook()
+        let checked = request("a")
+
+        try world.send(
+            SaveSchedule(address, definition: ScheduleWorld.definition(#""webhook":{}"#), secret: [1, 2, 3])
+        )
+
+        #expect(refusal(.forbidden) { try world.send(checked) }.contains("signed with the secret"))
     }
 
     @Test func `a paused webhook keeps its requests, and a full one has the sender try again`() throws {

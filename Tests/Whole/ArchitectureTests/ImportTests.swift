@@ -129,13 +129,13 @@ enum Project {
         "Health": Rule(ours: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"], isPure: true),
         // Sends notifications; OpenSSL signs them.
         "Channels": Rule(
-            ours: ["Alarms", "CCurl", "COpenSSL", "Health", "Identifiers", "JSON"],
+            ours: ["Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON"],
             others: ["Subprocess", "SystemPackage"]
         ),
         // What runners do: processes, requests, files and rows. It knows nothing of the cluster.
         "BuiltInJobs": Rule(
-            ours: ["CExpat", "CJobs", "COpenSSL", "FEEL", "Hashing", "JSON", "ProcessKit"],
-            others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1"]
+            ours: ["CExpat", "CJobs", "Compression", "FEEL", "Hashing", "JSON", "ProcessKit"],
+            others: ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]
         ),
         "SQLite": Rule(ours: ["CSQLite"]),
         "StorageFiles": Rule(ours: ["CFileIdentity"]),
@@ -172,12 +172,12 @@ enum Project {
         // Models are checked without a server, by the same code.
         "CommandLineClient": Rule(
             ours: [
-                "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "FEEL", "JSON",
-                "ProcessKit",
+                "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "Compression", "FEEL",
+                "JSON", "ProcessKit",
             ],
             others: [
                 "ArgumentParser", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "Subprocess",
-                "SystemPackage", "Yams",
+                "SystemPackage",
             ]
         ),
         "Node": Rule(
@@ -289,14 +289,8 @@ enum Project {
                     #expect(users.contains(file.target), "\(file.path)")
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
                 case "COpenSSL":
-                    #expect(
-                        [
-                            "Authentication", "BuiltInJobs", "Channels", "ClusterCertificates", "ClusterTransport",
-                            "Hashing",
-                        ]
-                        .contains(file.target),
-                        "\(file.path)"
-                    )
+                    let users = ["Authentication", "ClusterCertificates", "ClusterTransport", "Hashing"]
+                    #expect(users.contains(file.target), "\(file.path)")
                 default: break
                 }
             }

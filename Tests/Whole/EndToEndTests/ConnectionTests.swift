@@ -9,7 +9,7 @@ import Testing
     private static let secret = "correct-s3cr3t-staple"
 
     /// - Returns: the option that names a file with these keys.
-    private static func keys(_ digits: String..., for server: TestServer) throws -> [String] {
+    static func keys(_ digits: String..., for server: TestServer) throws -> [String] {
         let path = "\(server.folder)/keys"
         try Files.write(digits.map { String(repeating: $0, count: 64) + "\n" }.joined().utf8, to: path)
         chmod(path, 0o600)

@@ -29,7 +29,7 @@ import Testing
         "business-id-assignment": #"{"businessId":"a"}"#, "}/activation": #"{"elements":[{"elementId":"a"}]}"#,
         "}/migration": #"{"targetProcessDefinitionKey":"1","mappingInstructions":[]}"#,
         "}/log": #"{"jobLeaseToken":"a"}"#, "}/lock": #"{"jobLeaseToken":"a"}"#, "}/alarm": #"{"jobLeaseToken":"a"}"#,
-        "}/connection": #"{"jobLeaseToken":"a"}"#,
+        "}/connection": #"{"jobLeaseToken":"a"}"#, "}/whole-log": #"{"jobLeaseToken":"a"}"#,
         "}/modification": #"{"terminateInstructions":[{"elementId":"Work"}]}"#,
     ]
 

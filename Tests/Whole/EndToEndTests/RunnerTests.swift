@@ -6,7 +6,7 @@ import Testing
 
 /// Runners as processes, on good days and bad ones. What each kind of job does is in *BuiltInJobsTests*.
 @Suite(.timeLimit(.minutes(5))) struct RunnerTests {
-    private static let shell = ["--runner", "--runner-allow-command", "/bin/sh"]
+    static let shell = ["--runner", "--runner-allow-command", "/bin/sh"]
     /// Starts a daemon, says which it is and which runner does the job, and waits.
     private static let stuck = """
         (setsid sh -c 'echo $$ > daemon; exec sleep 600' >/dev/null 2>&1 &)
@@ -21,7 +21,7 @@ import Testing
         }
     }
 
-    private static func runner(_ urls: String, in folder: String, _ options: String...) throws -> ChildProcess {
+    static func runner(_ urls: String, in folder: String, _ options: String...) throws -> ChildProcess {
         let command = [Locations.binary, "runner", "--url", urls, "--allow-command", "/bin/sh"]
         return try ChildProcess(command + options, errors: "\(folder)/runner.log")
     }
@@ -70,6 +70,11 @@ import Testing
             let job = try await user.search("jobs", #"{"elementId":"job"}"#).first
             #expect(job?.integer("retries") == 2)
             #expect(user.server.log.contains("the runner ended with signal 9"))
+            _ = try await eventually("the runner's metrics", within: .seconds(60)) {
+                let metrics = try await user.send("GET", "/metrics").text
+                let wanted = ["up 1", "starts_total 2", #"attempts_total{kind="shell",outcome="completed"} 1"#]
+                return wanted.allSatisfy { metrics.contains("\nthalweg_runner_\($0)\n") } ? true : nil
+            }
         }
     }
 
@@ -160,10 +165,22 @@ import Testing
 
     @Test func `a runner that is stopped gives its jobs back with their retries`() async throws {
         try await Self.with([]) { user in
-            let runner = try Self.runner(user.server.url, in: user.server.folder, "--lease", "1h", "--grace", "0s")
+            let runner = try Self.runner(
+                user.server.url,
+                in: user.server.folder,
+                "--lease",
+                "1h",
+                "--grace",
+                "0s",
+                "--metrics-file",
+                "\(user.server.folder)/metrics"
+            )
             _ = try await user.begin(script: Self.stuck)
             let daemon = try await user.line(in: "daemon")
 
+            _ = try await eventually("the job in the runner's metrics", within: .seconds(60)) {
+                Files.text("\(user.server.folder)/metrics")?.contains(#"running{kind="shell"} 1"#) == true ? true : nil
+            }
             #expect(try await onOwnThread { runner.stop(seconds: 60) } == .exited(0))
 
             try await untilGone(daemon)
@@ -173,10 +190,11 @@ import Testing
         }
     }
 
-    @Test func `a log of 2 GB harms neither node nor runner`() async throws {
+    @Test func `a log of 2 GB is kept whole, and harms neither node nor runner`() async throws {
         try await Self.with(Self.shell) { user in
             let script = """
-                echo first; yes 'a line of the flood' | head -c 2000000000; echo; echo last
+                flood() { yes 'a line of the flood' | head -c 1000000000; }
+                echo first; flood; echo 'the needle'; flood; echo last
                 grep VmHWM /proc/$(cut -d' ' -f4 /proc/$PPID/stat)/status | tr -dc 0-9 > peak; echo >> peak
                 """
             let instance = try await user.begin(script: script)
@@ -186,6 +204,12 @@ import Testing
             let log = try await user.client("logs", instance)
             #expect(log.contains("\nfirst\na line") && log.hasSuffix("\nlast\n") && log.utf8.count < 1_200_000)
             #expect(log.contains("bytes of the log are left out here"))
+            #expect(
+                try await user.client("logs", "--grep", "needle").split(separator: "\n").dropFirst() == ["the needle"]
+            )
+            let count = "$0 logs $1 --whole --url $2 | tail -n +2 | wc -c"
+            let whole = try await run(["sh", "-c", count, Locations.binary, instance, user.server.url], seconds: 200)
+            #expect(whole.output == "2000000022\n" && whole.errors == "", "\(whole)")
             #expect(Int(try await user.line(in: "peak")) ?? .max < 400_000)
             #expect(Files.allocatedBytes(in: user.server.data) < 300 << 20)
         }

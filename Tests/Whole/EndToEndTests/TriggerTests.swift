@@ -26,7 +26,9 @@ import Testing
 
     @Test func `a signed request needs no login, starts one run, and its end and a message start others`() async throws
     {
-        try await TestServer.withLogin { root in
+        try await TestServer.with { server in
+            try await server.start(["--auth"] + ConnectionTests.keys("a", for: server))
+            let root = try await Account.setUp(server)
             try await root.client("deploy", Locations.example("one-task"))
             try await root.client("schedules", "apply", "\(Locations.package)/docs/examples/schedules/triggers.yaml")
             let secret = try await root.client("schedules", "secret", "orders").filter { !$0.isNewline }
@@ -61,6 +63,30 @@ import Testing
             let message = #"{"name":"customer-changed","correlationKey":"7","messageId":"m"}"#
             for _ in 0..<2 { try await root.call("POST", "/v2/messages/publication", message) }
             try await ScheduleTests.expectRuns("RUNNING SKIPPED", of: "customers", root)
+        }
+    }
+
+    @Test func `the secret of a webhook is stored encrypted, and is of no use without the key`() async throws {
+        try await TestServer.with { server in
+            let (user, key) = (Account(server), "a-secret-of-more-than-24-bytes")
+            let secret = "whsec_" + Data(key.utf8).base64EncodedString()
+            let definition = #"{"processDefinitionId":"one-task","webhook":{"secret":"\#(secret)"}}"#
+            func save() async throws -> HTTPReply {
+                try await user.send("PUT", "/thalweg/v1/schedules/orders", definition)
+            }
+            try await server.start(ConnectionTests.keys("a", for: server))
+            try await server.deploy(Locations.example("one-task"))
+
+            #expect(try await [save(), save()].map { $0.json.text("result") } == ["CREATED", "UNCHANGED"])
+            #expect(try await Self.send("{}", id: "a", secret: secret, to: server).status == 200)
+            try await server.stop()
+
+            let search = try await run(["grep", "-rlF", "-e", key, "-e", secret, server.folder])
+            #expect(search.ending == .exited(1), "\(search)")
+            try await server.start()
+            for reply in try await [save(), Self.send("{}", id: "b", secret: secret, to: server)] {
+                #expect(reply.status == 409 && reply.text.contains("--secrets-key-file"))
+            }
         }
     }
 

@@ -19,6 +19,9 @@ int cjobs_rename_new(int from_folder, const char *from, int to_folder, const cha
 /* Where the needle first stands in the bytes, or -1. */
 ptrdiff_t cjobs_find(const void *bytes, size_t count, const void *needle, size_t length);
 
+/* Where the byte last stands, or -1. */
+ptrdiff_t cjobs_find_last(const void *bytes, size_t count, int byte);
+
 /* The keeper is a process between a runner and a job's program. It kills the program and all its descendants when the
  * program ends, when its deadline passes, or when the runner is gone. */
 
@@ -56,9 +59,15 @@ struct cjobs_report {
     int status;
     /* How many processes were left, and killed. */
     int leftovers;
+    /* Whether nothing of the program is left, so that the keeper takes another. */
+    bool is_idle;
 };
 
-/* Returns 0, or an error number. */
+/* For so long an idle keeper may be given a program. After twice that it ends. */
+#define CJOBS_IDLE_MILLISECONDS 30000
+
+/* Both return 0, or an error number. The first makes a keeper, the second has an idle one run a program. */
+int cjobs_hire(struct cjobs_keeper *keeper);
 int cjobs_start(const struct cjobs_program *program, struct cjobs_keeper *keeper);
 
 /* Archives, by libarchive. */

@@ -45,6 +45,9 @@ enum ForwardedRequest: Hashable, Sendable {
     /// Somebody looks at the receiver through the sender; answered by `NodeInspection`, like `logWanted`.
     case figuresWanted
     case logWanted(after: Int)
+    /// Somebody reads whole logs of jobs through the sender; answered by `NodeInspection`, like `logPartWanted`.
+    case logPartsWanted(key: Int64?)
+    case logPartWanted(name: String, start: Int64)
 
     static let version: UInt8 = 2
 
@@ -120,6 +123,13 @@ enum ForwardedRequest: Hashable, Sendable {
         case .logWanted(let after):
             ForwardedRequest.begin(82, &writer)
             writer.write(after)
+        case .logPartsWanted(let key):
+            ForwardedRequest.begin(160, &writer)
+            writer.write(key)
+        case .logPartWanted(let name, let start):
+            ForwardedRequest.begin(161, &writer)
+            writer.write(name)
+            writer.write(start)
         }
         return writer.bytes
     }
@@ -230,6 +240,8 @@ enum ForwardedRequest: Hashable, Sendable {
         case 80: self = .changesWanted(group: group, after: try reader.optional { try $0.logIndex() })
         case 81: self = .figuresWanted
         case 82: self = .logWanted(after: try reader.int())
+        case 160: self = .logPartsWanted(key: try reader.optional { try $0.int64() })
+        case 161: self = .logPartWanted(name: try reader.string(), start: try reader.int64())
         case 70: self = .confirmIdentities
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))

@@ -79,6 +79,9 @@ struct PeerRequests: Sendable {
         case .changesWanted(let group, let after): Task { await changes.answer(incoming, group: group, after: after) }
         case .figuresWanted: incoming.reply(inspection.figuresAnswer)
         case .logWanted(let after): Task { incoming.reply(inspection.logAnswer(after: after)) }
+        case .logPartsWanted(let key): Task { incoming.reply(await inspection.partsAnswer(of: key)) }
+        case .logPartWanted(let name, let start):
+            Task { incoming.reply(await inspection.partAnswer(name, from: start)) }
         case .confirmIdentities: Task { incoming.reply([await groups.cluster.confirmIdentities() ? 1 : 0]) }
         case .compareState(let group, let session, let question):
             Task { incoming.reply(ForwardedComparison.encode(await comparison.answer(question, group, session))) }

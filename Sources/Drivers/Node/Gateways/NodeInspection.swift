@@ -8,9 +8,7 @@ import Synchronization
 
 /// Tells the figures and the log of this node, and fetches those of the others.
 package struct NodeInspection: InspectionGateway {
-    private static let patience = Duration.seconds(2)
-
-    private let base: NodeBase
+    let base: NodeBase
     private let monitor: HealthRunner
 
     init(_ base: NodeBase, monitor: HealthRunner) { (self.base, self.monitor) = (base, monitor) }
@@ -47,16 +45,17 @@ package struct NodeInspection: InspectionGateway {
         return writer.bytes
     }
 
-    private func ask<Value>(
+    func ask<Value>(
         _ node: NodeID,
         _ request: ForwardedRequest,
+        patience: Duration = .seconds(2),
         read: (inout ByteReader) throws -> Value
     ) async throws(InspectionFailure) -> Value {
         guard let link = base.link, base.groups.membership.configuration.allMembers.contains(node) else {
             throw .noMember
         }
         do {
-            var reader = ByteReader(try await link.request(request.encoded(), to: node, timeout: Self.patience))
+            var reader = ByteReader(try await link.request(request.encoded(), to: node, timeout: patience))
             return try read(&reader)
         } catch {
             throw .unreachable(reason: "\(error)")

@@ -24,6 +24,7 @@ package final class Attempt: Sendable {
     private struct State {
         var leaseEnd: Int64
         var isStopped = false
+        var hasNoted = false
         var connection: Connection?
         var secrets = SecretMask()
     }
@@ -39,6 +40,7 @@ package final class Attempt: Sendable {
     let environment: [(name: String, value: String)]
     private let state: Mutex<State>
     private let log = Mutex(LogBuffer(start: Attempt.now))
+    private let whole = Mutex(WholeLog())
 
     package init(
         jobKey: String,
@@ -95,8 +97,27 @@ package final class Attempt: Sendable {
     /// Adds a line of the runner's own.
     package func note(_ text: String) { write(Array(secrets.masked(text + "\n").utf8), to: .note) }
 
+    /// The same, unless there was such a line before.
+    package func noteOnce(_ text: String) { if state.withLock({ !exchange(&$0.hasNoted, with: true) }) { note(text) } }
+
     /// - Parameter bytes: masked already.
-    func write(_ bytes: [UInt8], to stream: LogBuffer.Stream) { log.withLock { $0.append(bytes, to: stream) } }
+    func write(_ bytes: [UInt8], to stream: LogBuffer.Stream) {
+        let isFull = log.withLock {
+            $0.append(bytes, to: stream)
+            return $0.isFull
+        }
+        whole.withLock { $0.append(bytes, to: stream, isWanted: isFull) }
+    }
+
+    /// Whether so much waits to be sent that no more should be written for now.
+    package var isLogBehind: Bool { whole.withLock { $0.isBehind } }
+
+    /// The oldest piece of the whole log that no node has, until it is forgotten.
+    package func unsentPiece(isLast: Bool) -> WholeLog.Piece? { whole.withLock { $0.next(isLast: isLast) } }
+
+    package var hasPieces: Bool { whole.withLock { $0.hasPieces } }
+
+    package func forgetPiece() { whole.withLock { $0.forget() } }
 
     func progress(_ text: String) {
         let masked = secrets.masked(text)

@@ -47,6 +47,9 @@ package struct LogBuffer: Sendable {
         tails[stream, default: []].append(bytes[taken...], keepingLast: Self.tailBytes)
     }
 
+    /// Whether more was written than the head takes.
+    var isFull: Bool { surplus > 0 || hasSaidFull }
+
     /// Only the latest is kept.
     mutating func setProgress(_ text: String) { progress = String(decoding: text.utf8.prefix(200), as: UTF8.self) }
 
@@ -74,7 +77,9 @@ package struct LogBuffer: Sendable {
 
     private mutating func sealTails() {
         let omitted = surplus - tails.values.reduce(0) { $0 + $1.count }
-        if omitted > 0 { add(Array("\(omitted) bytes of the log are left out here.\n".utf8)[...], .note) }
+        if omitted > 0 {
+            add(Array("\(omitted) bytes of the log are left out here; --whole shows them.\n".utf8)[...], .note)
+        }
         for stream in Stream.allCases { add((tails[stream] ?? [])[...], stream) }
         (tails, surplus) = ([:], 0)
     }

@@ -81,7 +81,7 @@ package struct SecretMask: Sendable {
 
 extension String {
     /// With `%XX` for all but the characters that mean nothing in an address.
-    var percentEncoded: String {
+    package var percentEncoded: String {
         utf8.map { byte in
             switch Unicode.Scalar(byte) {
             case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))

@@ -1,3 +1,4 @@
+import FEEL
 import Foundation
 import Glibc
 import JSON
@@ -8,6 +9,7 @@ struct FileJob {
         "read": "path format encoding", "write": "path content format encoding overwrite", "copy": "path to overwrite",
         "move": "path to overwrite", "delete": "path", "list": "path pattern", "hash": "path algorithm",
         "archive": "path paths to overwrite", "extract": "path to overwrite maxMegabytes",
+        "rows": "path format encoding delimiter header columns element schema page", "files": "path pattern page",
     ]
     private static let listLimit = 10_000
 
@@ -28,7 +30,7 @@ struct FileJob {
         (self.action, self.folders, self.attempt) = (action, folders, attempt)
     }
 
-    func run() throws -> JSONValue {
+    func run(zones: any TimeZoneRules, _ bookmarks: RowBookmarks) throws -> JSONValue {
         try attempt.check()
         switch action {
         case "read": return try read()
@@ -36,7 +38,9 @@ struct FileJob {
         case "copy": return try copy(FileSource(place("path")), to: place("to", isTarget: true))
         case "move": return try move()
         case "delete": return try delete()
-        case "list": return try list()
+        case "list": return JSONValue(members: ["files": try listed { _ in true }])
+        case "rows": return try rows(zones: zones, bookmarks)
+        case "files": return try files()
         case "archive": return try archive()
         case "extract": return try extract()
         default:
@@ -137,10 +141,14 @@ struct FileJob {
         fsync(place.folder.number)
     }
 
-    private func list() throws -> JSONValue {
+    /// What the folder has that fits the pattern, by name.
+    func matching(limit: Int, where isWanted: (String) -> Bool = { _ in true }) throws -> [FilePlace] {
         let pattern = try with.text("pattern") ?? "*"
-        let found = try place("path").children(limit: Self.listLimit) { fnmatch(pattern, $0, FNM_PERIOD) == 0 }
-        let files = found.compactMap { place -> JSONValue? in
+        return try place("path").children(limit: limit) { isWanted($0) && fnmatch(pattern, $0, FNM_PERIOD) == 0 }
+    }
+
+    func listed(where isWanted: (String) -> Bool) throws -> JSONValue {
+        let files = try matching(limit: Self.listLimit, where: isWanted).compactMap { place -> JSONValue? in
             guard let facts = place.facts, facts.kind == S_IFREG else { return nil }
             let modified = Date(timeIntervalSince1970: Double(facts.st_mtim.tv_sec)).ISO8601Format()
             return Self.result(
@@ -149,6 +157,6 @@ struct FileJob {
                 ["name": .string(place.name), "modified": .string(modified)]
             )
         }
-        return JSONValue(members: ["files": .array(files)])
+        return .array(files)
     }
 }

@@ -1,8 +1,7 @@
-import COpenSSL
 import Glibc
 import Hashing
 
-/// A regular file that is read once, piece by piece.
+/// A regular file that is read piece by piece.
 struct FileSource {
     static let pieceBytes = 256 << 10
 
@@ -25,36 +24,48 @@ struct FileSource {
         self.facts = facts
     }
 
-    /// Reads no further than the file went at first, so one that grows for ever does not hold the job.
-    func forEachPiece(_ attempt: Attempt, _ body: ([UInt8]) throws -> Void) throws {
-        var left = size
-        while left > 0 {
-            try attempt.check()
-            var piece = [UInt8](repeating: 0, count: min(left, Self.pieceBytes))
-            let count = read(file.number, &piece, piece.count)
-            if count == 0 { break }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { throw JobFailure.file("read", path) }
-            left -= count
-            try body(count == piece.count ? piece : Array(piece[..<count]))
-            if size > 16 * Self.pieceBytes { attempt.progress("\((size - left) * 100 / size)% of \(path)") }
-        }
+    /// Tells this state of the file from others.
+    var stamp: String { Self.stamp(facts) }
+
+    private static func stamp(_ facts: stat) -> String {
+        let text = "\(facts.st_size) \(facts.st_mtim.tv_sec) \(facts.st_mtim.tv_nsec)"
+        return Digest.hexadecimal(Array(Digest.of(Array(text.utf8)).prefix(6)))
+    }
+
+    /// The bytes from an offset on; none at the end. That is where the file ended at first, so one that grows for
+    /// ever does not hold the job.
+    func piece(at offset: Int, limit: Int = pieceBytes, _ attempt: Attempt) throws -> [UInt8] {
+        try attempt.check()
+        var piece = [UInt8](repeating: 0, count: max(0, min(size - offset, limit)))
+        var count = 0
+        repeat { count = pread(file.number, &piece, piece.count, offset) } while count < 0 && errno == EINTR
+        guard count >= 0 else { throw JobFailure.file("read", path) }
+        if count == 0 { try checkUnchanged() }
+        return count == piece.count ? piece : Array(piece[..<count])
+    }
+
+    func checkUnchanged() throws {
         var now = stat()
-        guard left == 0, fstat(file.number, &now) == 0, now.st_size == size,
-            (now.st_mtim.tv_sec, now.st_mtim.tv_nsec) == (facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec)
-        else { throw JobFailure("CHANGED", "\(quoted(path)) changed while it was read") }
+        guard fstat(file.number, &now) == 0, Self.stamp(now) == stamp else {
+            throw JobFailure("CHANGED", "\(quoted(path)) changed while it was read")
+        }
+    }
+
+    func forEachPiece(_ attempt: Attempt, _ body: ([UInt8]) throws -> Void) throws {
+        var offset = 0
+        while case let piece = try piece(at: offset, attempt), !piece.isEmpty {
+            offset += piece.count
+            try body(piece)
+            if size > 16 * Self.pieceBytes { attempt.progress("\(offset * 100 / size)% of \(path)") }
+        }
     }
 
     /// In hexadecimal digits.
     func hash(_ algorithm: String, _ attempt: Attempt) throws -> String {
-        let context = EVP_MD_CTX_new()
-        defer { EVP_MD_CTX_free(context) }
-        guard context != nil, EVP_DigestInit_ex(context, EVP_get_digestbyname(algorithm), nil) == 1 else {
+        guard let hash = try Digest.ofStream(by: algorithm, { add in try forEachPiece(attempt) { add($0[...]) } })
+        else {
             throw JobFailure.unsupported("The algorithm \(algorithm) is not supported by this machine's OpenSSL")
         }
-        try forEachPiece(attempt) { EVP_DigestUpdate(context, $0, $0.count) }
-        var (hash, count) = ([UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE)), UInt32(0))
-        EVP_DigestFinal_ex(context, &hash, &count)
-        return Digest.hexadecimal(Array(hash.prefix(Int(count))))
+        return Digest.hexadecimal(hash)
     }
 }

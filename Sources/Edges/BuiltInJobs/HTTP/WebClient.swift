@@ -3,6 +3,7 @@ import Foundation
 import JSON
 import NIOCore
 import NIOHTTP1
+import NIOSSL
 import Synchronization
 
 /// The hosts that jobs may send requests to. They go by name: what a name stands for is up to its owner.
@@ -52,12 +53,17 @@ extension URL {
 final class WebClient: Sendable {
     private static let tokenLimit = 1_000
 
-    static var configuration: HTTPClient.Configuration {
+    static func configuration(trusting files: [String]) -> HTTPClient.Configuration {
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
         configuration.timeout.connect = .seconds(10)
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
+        if !files.isEmpty {
+            var security = TLSConfiguration.makeClientConfiguration()
+            security.additionalTrustRoots = files.map { .file($0) }
+            configuration.tlsConfiguration = security
+        }
         return configuration
     }
 
@@ -111,7 +117,9 @@ final class WebClient: Sendable {
     }
 
     private static func failure(_ error: any Error, _ url: URL) -> JobFailure {
-        JobFailure("NETWORK", "no answer from \(url.origin?.host ?? ""): \("\(error)".prefix(500))")
+        let isUntrusted = "\(error)".contains("CERTIFICATE_VERIFY_FAILED")
+        let reason = isUntrusted ? "its certificate has expired or is not trusted; see --trust" : "\(error)"
+        return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? ""): \(reason.prefix(500))")
     }
 
     // MARK: Logins

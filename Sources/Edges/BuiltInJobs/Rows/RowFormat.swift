@@ -49,8 +49,9 @@ struct RowFormat {
     let element: String
     let root: String
 
-    init(_ with: JobArguments) throws {
-        let name = try with.text("format") ?? with.text("file")?.split(separator: ".").last?.lowercased()
+    /// - Parameter path: the argument that names the file.
+    init(_ with: JobArguments, path: String = "file") throws {
+        let name = try with.text("format") ?? with.text(path)?.split(separator: ".").last?.lowercased()
         guard let kind = name.flatMap(Kind.init) else {
             throw with.mismatch("format", expected: "csv, json, jsonl, xml or fixed")
         }

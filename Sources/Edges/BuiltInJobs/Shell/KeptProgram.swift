@@ -28,15 +28,16 @@ struct KeptProgram {
         ending: ChildProcess.Ending, leftovers: Int
     ) {
         var deadline = attempt.leaseEnd
-        let keeper = try start(in: directory, deadline: deadline)
+        var keeper = try start(in: directory, deadline: deadline)
         var watched = [keeper.input, keeper.output, keeper.errors, keeper.progress, keeper.control].enumerated().map {
             pollfd(fd: $1, events: Int16($0 == 0 ? POLLOUT : POLLIN), revents: 0)
         }
-        defer {
-            for entry in watched where entry.fd >= 0 { close(entry.fd) }
-            while waitpid(keeper.identifier, nil, 0) < 0, errno == EINTR {}
-        }
         var (report, unwritten, isEnding) = (cjobs_report(), input[...], false)
+        defer {
+            for entry in watched.dropLast() where entry.fd >= 0 { close(entry.fd) }
+            keeper.control = watched[4].fd
+            if report.is_idle { IdleKeepers.add(keeper) } else { IdleKeepers.dismiss(keeper) }
+        }
         var buffer = [UInt8](repeating: 0, count: 64 << 10)
         func drain(_ outlet: Outlet) -> Bool {
             guard let count = Self.transfer(&watched[outlet.rawValue], { read($0, &buffer, 64 << 10) }) else {
@@ -51,7 +52,10 @@ struct KeptProgram {
                 Self.tell(keeper, deadline)
             }
             if attempt.isStopped, !exchange(&isEnding, with: true) { Self.tell(keeper, 0) }
-            poll(&watched, nfds_t(watched.count), 50)
+            // A program that writes faster than its log is stored waits at its full pipe.
+            let isHeld = attempt.isLogBehind
+            for outlet in [Outlet.output, .errors] { watched[outlet.rawValue].events = isHeld ? 0 : Int16(POLLIN) }
+            poll(&watched, nfds_t(watched.count), isHeld ? 5 : 50)
             if watched[0].revents != 0 {
                 let piece = Array(unwritten[..<min(unwritten.endIndex, unwritten.startIndex + 64 << 10)])
                 unwritten = unwritten.dropFirst(Self.transfer(&watched[0]) { write($0, piece, piece.count) } ?? 0)
@@ -85,11 +89,27 @@ struct KeptProgram {
         let error = words.withUnsafeBufferPointer { words in
             variables.withUnsafeBufferPointer { variables in
                 (program.arguments, program.environment) = (words.baseAddress, variables.baseAddress)
-                return cjobs_start(&program, &keeper)
+                return Self.hand(&program, to: &keeper)
             }
         }
         guard error == 0 else { throw notStarted(error) }
         return keeper
+    }
+
+    /// - Returns: 0, or an error number.
+    private static func hand(_ program: inout cjobs_program, to keeper: inout cjobs_keeper) -> Int32 {
+        while true {
+            let idle = IdleKeepers.take()
+            if let idle {
+                keeper = idle
+            } else if case let error = cjobs_hire(&keeper), error != 0 {
+                return error
+            }
+            let error = cjobs_start(&program, &keeper)
+            if error != 0 { IdleKeepers.dismiss(keeper) }
+            // Somebody may have killed it while it waited.
+            if error == 0 || idle == nil { return error }
+        }
     }
 
     private func notStarted(_ error: Int32) -> JobFailure {

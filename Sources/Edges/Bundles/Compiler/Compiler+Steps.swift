@@ -131,43 +131,6 @@ extension Compiler {
         return Block(split: split, arms: arms, merge: Figure(merge, .gateway, id: step.part("join")))
     }
 
-    private mutating func loop(_ step: Step) -> Block {
-        let items = step["each"].map { self.computed($0) }
-        let before = self.names.visible
-        let item = step["as"]?.scalar ?? "item"
-        if let name = step["as"] { self.declare(name, as: .item) }
-        self.names.visible.formUnion([item, "loopCounter"])
-        self.names.locals.append([])
-        let body = self.sequence(step["steps"])
-        let collected = step["collect"].map { self.computed($0) }
-        let locals = self.names.locals.removeLast()
-        self.names.visible = before
-        if collected != nil { self.requireID(of: step, "a loop with 'collect'") }
-        let concurrency = step["concurrency"]?.value?.int64Value ?? 1
-        let settings = XMLElement(
-            "zeebe:loopCharacteristics",
-            [
-                "inputCollection": items?.attribute, "inputElement": item,
-                "outputCollection": collected == nil ? nil : step.variable,
-                // Without parentheses, a name would be taken for a variable that each item is to have of its own.
-                "outputElement": collected.map { "=(\($0.source))" },
-            ]
-        )
-        var block = self.subProcess(step.id, name: step.title ?? "each \(item)", body)
-        block.figures[0].extensions = Self.mappings(inputs: locals.map { ($0, "=null") })
-        if concurrency > 1 {
-            block.figures[0].extensions.append(XMLElement("thalweg:concurrency", ["limit": "\(concurrency)"]))
-        }
-        block.figures[0].parts = [
-            XMLElement(
-                "multiInstanceLoopCharacteristics",
-                ["isSequential": concurrency > 1 ? nil : "true"],
-                [XMLElement("extensionElements", [:], [settings])]
-            )
-        ]
-        return block
-    }
-
     mutating func requireID(of step: Step, _ what: String) {
         guard step.variable == nil else { return }
         let message = "Expected an 'id' on \(what), but got none."

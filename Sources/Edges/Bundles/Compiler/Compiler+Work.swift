@@ -53,17 +53,22 @@ extension Compiler {
                 advice: "Pass the value in 'arguments' and read \"$1\", or write the command as a list."
             )
         }
+        return self.builtIn(job.kind, with: Formula(entries: arguments), step, into: step.variable)
+    }
+
+    /// - Parameter variable: gets the result.
+    mutating func builtIn(_ kind: String, with arguments: Formula, _ step: Step, into variable: String?) -> Block {
         let label = step["runner"]?.scalar
         var headers = label.map { [("label", $0)] } ?? []
         if let timeout = Self.duration(step["timeout"] ?? self.defaults?["timeout"]) {
             headers.append(("timeout", timeout))
         }
-        var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? job.kind)
+        var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? kind)
         // The runner keeps to the time-out itself, and its lease is much shorter.
-        let type = BuiltInJob.typePrefix + job.kind + (label.map { "@" + $0 } ?? "")
+        let type = BuiltInJob.typePrefix + kind + (label.map { "@" + $0 } ?? "")
         task.extensions = self.attempts(of: step, type: type, timeout: nil) + Self.headers(headers)
-        let output = step.variable.map { (target: $0, source: "=result") }
-        task.extensions += Self.mappings(inputs: [("with", Formula(entries: arguments).attribute)], output: output)
+        let output = variable.map { (target: $0, source: "=result") }
+        task.extensions += Self.mappings(inputs: [("with", arguments.attribute)], output: output)
         if output == nil { task.extensions.append(Self.result("result")) }
         return Block(task)
     }

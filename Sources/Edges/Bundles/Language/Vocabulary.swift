@@ -89,7 +89,11 @@ enum Vocabulary {
             companions: Self.guards
         ),
         Action(
-            field: Field("each", .either([.text, .list(.anything)]), "Does the steps for each item of this list."),
+            field: Field(
+                "each",
+                .either([.text, .list(.anything), Self.source]),
+                "Does the steps for each item of a list, each row of a file or each file of a folder."
+            ),
             companions: [
                 Field("steps", .steps, "Steps in order.").required,
                 Field("as", .pattern(.variable), "The name of the item. Default: item."),
@@ -98,6 +102,16 @@ enum Vocabulary {
             ] + Self.guards
         ),
     ]
+
+    private static let source = Shape.object(
+        [
+            Field("rowsOf", .text, "The path of a file with rows.", group: "source"),
+            Field("filesIn", .text, "The path of a folder.", group: "source"),
+            Field("pattern", .text, "With filesIn: only names like this."),
+            Field("runner", .pattern(.label), "Only runners with this label read it."), Self.retry,
+        ]
+            + Compiler.rowOptions.map { Field($0, .anything, "With rowsOf: as for the job 'transform'.") }
+    )
 
     private static let guards = [
         Self.timeout, Self.onError, Self.finally,

@@ -13,6 +13,12 @@ struct YAMLFailure: Error {
 /// Reads one YAML document from the events of libyaml, without recursion. Limits count an alias as what it stands for,
 /// so nothing that walks the tree can be made to do more work than they allow (decision 152).
 struct YAMLReader {
+    /// What a file may have; by default, that of a bundle.
+    struct Limits {
+        var bytes = BundleLimits.fileBytes
+        var nodes = BundleLimits.nodes
+    }
+
     /// A node, and how much it counts against the limits.
     private struct Weighed {
         var node: YAMLNode
@@ -28,6 +34,7 @@ struct YAMLReader {
         var children: [YAMLNode] = []
     }
 
+    private let limits: Limits
     private var open: [Open] = []
     private var anchors: [String: Weighed] = [:]
     private var root: YAMLNode?
@@ -35,9 +42,11 @@ struct YAMLReader {
     private var byteCount = 0
     private var place = (line: 1, column: 1)
 
-    static func read(_ file: [UInt8]) throws(YAMLFailure) -> YAMLNode {
-        guard file.count <= BundleLimits.fileBytes else {
-            throw YAMLReader().excess("a file of at most \(BundleLimits.fileBytes) bytes")
+    private init(_ limits: Limits = Limits()) { self.limits = limits }
+
+    static func read(_ file: [UInt8], limits: Limits = Limits()) throws(YAMLFailure) -> YAMLNode {
+        guard file.count <= limits.bytes else {
+            throw YAMLReader().excess("a file of at most \(limits.bytes) bytes")
         }
         let text = file.dropFirst(file.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
         // The parser keeps pointers to the input and to itself. An empty buffer needs an address, too.
@@ -52,7 +61,7 @@ struct YAMLReader {
         precondition(yaml_parser_initialize(parser) == 1, "out of memory")
         yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
         yaml_parser_set_input_string(parser, input.baseAddress, text.count)
-        var reader = YAMLReader()
+        var reader = YAMLReader(limits)
         while true {
             var event = yaml_event_t()
             guard yaml_parser_parse(parser, &event) == 1 else { throw Self.failure(of: parser.pointee, in: text) }
@@ -155,9 +164,9 @@ struct YAMLReader {
     private mutating func count(_ weighed: Weighed) throws(YAMLFailure) {
         self.nodeCount += weighed.nodes
         self.byteCount += weighed.bytes
-        if self.nodeCount > BundleLimits.nodes { throw self.excess("at most \(BundleLimits.nodes) keys and values") }
-        if self.byteCount > BundleLimits.fileBytes {
-            throw self.excess("at most \(BundleLimits.fileBytes) bytes of text")
+        if self.nodeCount > self.limits.nodes { throw self.excess("at most \(self.limits.nodes) keys and values") }
+        if self.byteCount > self.limits.bytes {
+            throw self.excess("at most \(self.limits.bytes) bytes of text")
         }
         if self.open.count + weighed.depth > BundleLimits.depth { throw self.tooDeep }
     }

@@ -1,3 +1,4 @@
+import BuiltInJobs
 import JSON
 
 /// The requests for users, rights and tenants.
@@ -7,15 +8,8 @@ extension APIRequest {
 
     /// A request to the path with these segments, each percent-encoded.
     init(_ method: Method, _ segments: String..., root: String = standardRoot, body: JSONFields? = nil, about: String) {
-        let path = segments.map { "/" + $0.utf8.map(Self.encoded).joined() }.joined()
+        let path = segments.map { "/" + $0.percentEncoded }.joined()
         self.init(method: method, root: root, path: path, body: body.map { .json($0.value) } ?? .none, subject: about)
-    }
-
-    static func encoded(_ byte: UInt8) -> String {
-        switch Unicode.Scalar(byte) {
-        case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
-        default: "%" + String(0x100 + Int(byte), radix: 16, uppercase: true).dropFirst()
-        }
     }
 
     private static let tenantCommands = ["/process-instances", "/messages/publication", "/signals/broadcast"]

@@ -147,7 +147,7 @@ struct WorkCommand: AsyncParsableCommand {
                 )
             ),
             onReport: { report in try Console.line(isJSON ? report.document.compactText : report.line) },
-            onNote: { text in Console.note(TerminalText.sanitizedLines(text)) }
+            onNote: { Console.note(TerminalText.sanitizedLines($0.text)) }
         )
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BuiltInJobs
 import JSON
 
 /// `connections`: how built-in jobs reach other systems.
@@ -18,13 +19,11 @@ struct ConnectionsCommand: AsyncParsableCommand {
         body: JSONFields? = nil,
         in session: Session
     ) -> APIRequest {
-        let query = session.connection.tenant.map { "?tenantId=" + $0.utf8.map(APIRequest.encoded).joined() } ?? ""
-        return APIRequest(
-            method: method,
-            root: APIRequest.ownRoot,
-            path: "/connections/" + name.utf8.map(APIRequest.encoded).joined() + action + query,
-            body: body.map { .json($0.value) } ?? .none,
-            subject: "connection \(name)"
+        session.request(
+            method,
+            path: "/connections/" + name.percentEncoded + action,
+            body?.value,
+            about: "connection \(name)"
         )
     }
 

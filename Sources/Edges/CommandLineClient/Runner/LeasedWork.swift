@@ -1,4 +1,5 @@
 import BuiltInJobs
+import Foundation
 import JSON
 import ProcessKit
 
@@ -19,8 +20,13 @@ struct LeasedWork: JobWork {
     let lease: Duration
     /// Set when the runner does not wait for its jobs any longer.
     let isEnding: Latch
+    let figures: RunnerFigures
 
     func outcome(of job: ActivatedJob) async -> JobOutcome {
+        await self.figures.counting(self.kind) { await self.attempt(job) }
+    }
+
+    private func attempt(_ job: ActivatedJob) async -> JobOutcome {
         let attempt = Attempt(
             jobKey: job.key,
             number: job.leaseToken?.split(separator: "-").last.flatMap { Int($0) } ?? 1,
@@ -34,6 +40,9 @@ struct LeasedWork: JobWork {
             outcome = own
             // A lock that is waited for would say so every second.
             if case .released(.zero, let reason) = own { attempt.note("The attempt was stopped: \(reason).") }
+            if case .completed = own, Attempt.now >= attempt.leaseEnd {
+                attempt.note("The attempt ended too late for its lease: its result may be refused.")
+            }
         case .failure(let failure):
             attempt.note(failure.description)
             outcome = .failed(
@@ -43,9 +52,7 @@ struct LeasedWork: JobWork {
             )
         }
         // Before the report, so that whoever sees the job end can read all of its log.
-        if await !self.sendLog(of: job, attempt, isLast: true) {
-            _ = await self.sendLog(of: job, attempt, isLast: true)
-        }
+        await self.finishLogs(of: job, attempt)
         return outcome
     }
 
@@ -67,18 +74,29 @@ struct LeasedWork: JobWork {
         }
         return await withTaskGroup(of: Ending?.self) { [timeout] group in
             group.addTask { await self.perform(job, attempt, timeout: timeout) }
-            group.addTask { await self.watch(attempt, timeout: timeout) }
-            group.addTask { await self.keepLease(of: job, attempt) }
-            group.addTask {
-                while (try? await Task.sleep(for: Self.logInterval)) != nil {
-                    _ = await self.sendLog(of: job, attempt, isLast: false)
-                }
-                return nil
-            }
+            group.addTask { await self.accompany(job, attempt, timeout: timeout) }
             let first = await group.next() ?? nil
             attempt.stop()
             group.cancelAll()
             return first ?? Self.released("the runner was ended")
+        }
+    }
+
+    /// Watches the time, keeps the lease and sends the log, but only once the work has lasted a moment: three timers
+    /// are a large part of what a short job costs.
+    private func accompany(_ job: ActivatedJob, _ attempt: Attempt, timeout: Duration) async -> Ending? {
+        let start = Attempt.now
+        let wait = min(timeout, .milliseconds(max(0, min(Self.watchInterval, (attempt.leaseEnd - start) / 8))))
+        guard (try? await Task.sleep(for: wait)) != nil else { return nil }
+        return await withTaskGroup(of: Ending?.self) { group in
+            group.addTask { await self.watch(attempt, from: start, timeout: timeout) }
+            group.addTask { await self.keepLease(of: job, attempt) }
+            group.addTask {
+                await self.sendLogs(of: job, attempt)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
         }
     }
 
@@ -116,8 +134,8 @@ struct LeasedWork: JobWork {
     }
 
     /// Needs no answer from anybody, so it is in time when the cluster is silent.
-    private func watch(_ attempt: Attempt, timeout: Duration) async -> Ending? {
-        let end = Attempt.now + Int64(timeout.wholeMilliseconds)
+    private func watch(_ attempt: Attempt, from start: Int64, timeout: Duration) async -> Ending? {
+        let end = start + Int64(timeout.wholeMilliseconds)
         while !self.isEnding.value {
             let (now, leaseEnd) = (Attempt.now, attempt.leaseEnd)
             if now >= leaseEnd { return Self.leaseOver }
@@ -152,6 +170,64 @@ struct LeasedWork: JobWork {
         }
     }
 
+    // MARK: Logs
+
+    /// Until its task is cancelled.
+    private func sendLogs(of job: ActivatedJob, _ attempt: Attempt) async {
+        var lastSuccess = ContinuousClock.now
+        while (try? await Task.sleep(for: Self.logInterval)) != nil {
+            repeat {
+                _ = await self.sendLog(of: job, attempt, isLast: false)
+                if await self.sendPiece(of: job, attempt, isLast: false) {
+                    lastSuccess = .now
+                } else {
+                    // The program must not wait for its log for ever. Whoever reads it is told of the gap.
+                    if ContinuousClock.now - lastSuccess > self.lease, attempt.isLogBehind { attempt.forgetPiece() }
+                    break
+                }
+            } while attempt.hasPieces && !Task.isCancelled
+        }
+    }
+
+    /// What is left may be several MiB, so the lease is kept meanwhile.
+    private func finishLogs(of job: ActivatedJob, _ attempt: Attempt) async {
+        if attempt.unsentPiece(isLast: true) != nil {
+            async let _ = self.keepLease(of: job, attempt)
+            var failures = 0
+            while attempt.hasPieces, failures < 4 {
+                if await self.sendPiece(of: job, attempt, isLast: true) { continue }
+                failures += 1
+                try? await Task.sleep(for: Self.logInterval * failures)
+            }
+        }
+        if await !self.sendLog(of: job, attempt, isLast: true) {
+            _ = await self.sendLog(of: job, attempt, isLast: true)
+        }
+    }
+
+    /// Sends the next piece of the whole log, if there is one.
+    ///
+    /// - Returns: false if it has to be sent again.
+    private func sendPiece(of job: ActivatedJob, _ attempt: Attempt, isLast: Bool) async -> Bool {
+        guard let piece = attempt.unsentPiece(isLast: isLast) else { return true }
+        var body = JSONFields(texts: ["frames": Data(piece.frames).base64EncodedString()])
+        (body["offset"], body["length"]) = (.integer(piece.offset), .integer(piece.length))
+        guard let response = await self.deliver(.holding(job, "whole-log", body)) else { return false }
+        attempt.forgetPiece()
+        if response.status >= 300 {
+            let reason = (try? response.document())?.text("detail") ?? ""
+            attempt.noteOnce("The whole log is not kept: \(reason)")
+        }
+        return true
+    }
+
+    /// - Returns: nil if it has to be sent again.
+    private func deliver(_ request: APIRequest) async -> ServerResponse? {
+        var request = request
+        request.timeout = self.lease / 4
+        return (try? await self.connection.exchange(request)).flatMap { $0.status < 500 && $0.status != 429 ? $0 : nil }
+    }
+
     /// - Returns: false if some of it has to be sent again.
     private func sendLog(of job: ActivatedJob, _ attempt: Attempt, isLast: Bool) async -> Bool {
         while case let entries = attempt.unsentLog(isLast: isLast), !entries.isEmpty {
@@ -164,10 +240,7 @@ struct LeasedWork: JobWork {
                     ])
                 }
             )
-            var request = APIRequest.holding(job, "log", body)
-            request.timeout = self.lease / 4
-            guard let status = (try? await self.connection.exchange(request))?.status, status < 500, status != 429
-            else { return false }
+            guard await self.deliver(.holding(job, "log", body)) != nil else { return false }
             attempt.forget(entries)
         }
         return true

@@ -7,12 +7,14 @@ struct LogsCommand: AsyncParsableCommand {
         commandName: "logs",
         abstract: "Show, follow or search the logs of built-in jobs.",
         discussion: """
-            Any node has them. Of each attempt the first MiB and the last lines are kept. A line "== ..." says which \
+            Any node has them. Of a long log the first MiB and the last lines are shown, unless you say --whole. \
+            --grep searches all of it. A line "== ..." says which \
             job and attempt the lines below it are from; what the runner itself says begins with "--".
 
             Examples:
               thalweg logs 2251799813685260
               thalweg logs 2251799813685260 --follow
+              thalweg logs 2251799813685260 --whole > job.log
               thalweg logs --process nightly-prices --grep "permission denied"
 
             With --json each piece of a log is one line of JSON.
@@ -39,9 +41,13 @@ struct LogsCommand: AsyncParsableCommand {
     @Flag(name: .shortAndLong, help: "Go on until the job or the instance has ended.")
     var follow = false
 
+    @Flag(help: "Show long logs in full.")
+    var whole = false
+
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
+        guard !self.whole || !self.follow else { throw ValidationError("Expected --whole or --follow, but got both") }
         guard self.key != nil || !self.follow else { throw ValidationError("Expected a key with --follow") }
         guard self.key != nil || self.process != nil || self.grep != nil else {
             throw ValidationError("Expected the key of a job or an instance, --process or --grep")
@@ -58,6 +64,10 @@ struct LogsCommand: AsyncParsableCommand {
                 return JSONValue(members: ["$like": .string("*\(escaped)*")])
             }
             var (cursor, heading) = (String?.none, "")
+            var long = WholeLogs(session, grep: self.grep)
+            if self.whole || self.grep != nil && !self.follow {
+                try await long.find(key: self.key?.text, process: self.process, element: self.element)
+            }
             while true {
                 // Asked first: what was written before the end is then in the pages that follow.
                 let subject = try await self.subject(session)
@@ -66,14 +76,17 @@ struct LogsCommand: AsyncParsableCommand {
                     let page = try SearchPage(
                         await session.connection.send(search.page(limit: Self.pageLimit, after: cursor))
                     )
-                    for item in page.items { try session.show(item) { self.lines(of: item, heading: &heading) } }
+                    for item in page.items where try await !long.show(inPlaceOf: item, heading: &heading) {
+                        try session.show(item) { self.lines(of: item, heading: &heading) }
+                    }
                     cursor = page.endCursor ?? cursor
                     if page.items.count < Self.pageLimit { break }
                 }
                 guard self.follow, subject?.hasEnded == false else { break }
                 try await Task.sleep(for: .milliseconds(500))
             }
-            if cursor == nil, !session.isJSON { Console.note("no log lines") }
+            try await long.showRest(heading: &heading)
+            if cursor == nil, long.isEmpty, !session.isJSON { Console.note("no log lines") }
         }
     }
 
@@ -97,9 +110,7 @@ struct LogsCommand: AsyncParsableCommand {
         if lines.last?.isEmpty == true { lines.removeLast() }
         let prefix = ["NOTE": "-- ", "PROGRESS": "-- progress: "][item.text("stream")] ?? ""
         let shown = lines.filter { line in self.grep.map { line.contains($0) } ?? true }.map { prefix + $0 }
-        let own =
-            "== \(item.text("processDefinitionId"))/\(item.text("elementId")), job \(item.text("jobKey")), "
-            + "attempt \(item.digits("attempt"))"
+        let own = WholeLogs.heading(of: item)
         guard !shown.isEmpty else { return [] }
         let time = TerminalText.timestamp(item.text("time"))
         return ((exchange(&heading, with: own) == own ? [] : ["\(own), \(time)"]) + shown).map(TerminalText.sanitized)

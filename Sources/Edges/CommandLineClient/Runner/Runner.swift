@@ -13,10 +13,12 @@ struct Runner: Sendable {
     /// How long jobs may go on once the runner is told to end.
     let grace: Duration
     let onReport: @Sendable (JobReport) throws -> Void
+    /// Gets the runner's metrics every two seconds.
+    let onMetrics: @Sendable (String) -> Void
 
     /// - Throws: why no job could be had, if the server refuses every type.
     func run(zones: any TimeZoneRules, interrupts: AsyncStream<Int32>) async throws {
-        let (isEnding, notes) = (Latch(), SharedNotes())
+        let (isEnding, notes, figures) = (Latch(), SharedNotes(), RunnerFigures(self.settings.kinds))
         let types = self.settings.kinds.flatMap { kind in
             self.settings.jobTypes(of: kind).map {
                 (kind: kind, type: $0, stop: AsyncStream.makeStream(of: Int32.self))
@@ -24,6 +26,7 @@ struct Runner: Sendable {
         }
         try await BuiltInJobs.with(self.settings.allowances, zones: zones) { jobs in
             async let _: Void = self.end(after: interrupts, workers: types.map(\.stop.continuation), isEnding)
+            async let _: Void = figures.publish(to: self.onMetrics)
             let refusals = try await withThrowingTaskGroup(of: ClientFailure?.self) { group in
                 for (kind, type, stop) in types {
                     let work = LeasedWork(
@@ -31,7 +34,8 @@ struct Runner: Sendable {
                         connection: self.connection,
                         jobs: jobs,
                         lease: self.settings.leaseDuration,
-                        isEnding: isEnding
+                        isEnding: isEnding,
+                        figures: figures
                     )
                     group.addTask {
                         let failure = try await self.worker(type, work, notes).run(interrupts: stop.stream).failure
@@ -99,11 +103,11 @@ struct Runner: Sendable {
 private final class SharedNotes: Sendable {
     private let hasServer = Mutex(true)
 
-    func say(_ text: String) {
-        guard !text.hasPrefix("ending") else { return }
-        let isBack = text == "connected again"
+    func say(_ note: WorkerState.Note) {
+        if case .ending = note { return }
+        let isBack = note == .foundServer
         if self.hasServer.withLock({ exchange(&$0, with: isBack) }) != isBack {
-            Console.note(TerminalText.sanitizedLines(text))
+            Console.note(TerminalText.sanitizedLines(note.text))
         }
     }
 }

@@ -34,6 +34,18 @@ package struct RunnerOptions: ParsableArguments {
     )
     var allowFolder: [String] = []
 
+    @Option(
+        help: ArgumentHelp("Certificates that HTTP jobs trust beside the system's; repeatable.", valueName: "file"),
+        completion: .file()
+    )
+    var trust: [String] = []
+
+    @Option(
+        help: ArgumentHelp("Keep the runner's metrics in this file, for node_exporter.", valueName: "file"),
+        completion: .file()
+    )
+    var metricsFile: String?
+
     @Option(help: ArgumentHelp("How many jobs of each type to work on at the same time.", valueName: "count"))
     var parallel = RunnerSettings().parallel
 
@@ -58,6 +70,7 @@ package struct RunnerOptions: ParsableArguments {
         var settings = RunnerSettings()
         (settings.labels, settings.commands, settings.hosts) = (self.label, self.allowCommand, self.allowHost)
         (settings.folders, settings.parallel, settings.lease) = (self.allowFolder, self.parallel, self.lease)
+        settings.authorities = self.trust
         return settings
     }
 
@@ -68,6 +81,9 @@ package struct RunnerOptions: ParsableArguments {
         let interrupts = Interrupts.stream()
         guard !self.supervised else { return try await self.runForNode(zones: zones, interrupts: interrupts) }
         BuiltInJobs.protectProcess()
+        if let metricsFile, (try? Files.write([], to: metricsFile)) == nil {
+            throw ValidationError("Expected a file that can be written for --metrics-file, but got '\(metricsFile)'.")
+        }
         try await self.common.perform { session in
             let (isJSON, kinds) = (session.isJSON, self.settings.kinds.joined(separator: ", "))
             if !isJSON { Console.note("working on \(kinds) at \(session.connection.address.base); end with Ctrl-C") }
@@ -111,7 +127,14 @@ package struct RunnerOptions: ParsableArguments {
             connection: connection,
             name: "runner-\(SystemText.hostName())-\(SystemText.processIdentifier())",
             grace: self.grace.duration,
-            onReport: onReport
+            onReport: onReport,
+            onMetrics: { [supervised, metricsFile] text in
+                if supervised { Console.note(RunnerSupervisor.line(forMetrics: text)) }
+                // Whoever reads it never sees half of it.
+                if let metricsFile, (try? Files.write(text.utf8, to: metricsFile + ".new")) != nil {
+                    rename(metricsFile + ".new", metricsFile)
+                }
+            }
         )
     }
 }

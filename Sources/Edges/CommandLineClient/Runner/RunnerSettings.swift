@@ -1,6 +1,7 @@
 import ArgumentParser
 import BuiltInJobs
 import JSON
+import NIOSSL
 
 /// What a runner takes, and what it lets jobs do.
 package struct RunnerSettings: Sendable {
@@ -8,6 +9,8 @@ package struct RunnerSettings: Sendable {
     package var commands: [String] = []
     package var hosts: [String] = []
     package var folders: [String] = []
+    /// Files with certificates that HTTP jobs trust.
+    package var authorities: [String] = []
     /// Jobs of one type at the same time.
     package var parallel = 8
     /// A duration, as it was typed.
@@ -36,6 +39,9 @@ package struct RunnerSettings: Sendable {
                 "Expected a host like api.example.com, *.example.com or shop:8443, but got '\(host)'."
             )
         }
+        if let file = self.authorities.first(where: { (try? NIOSSLCertificate.fromPEMFile($0))?.isEmpty ?? true }) {
+            throw ValidationError("Expected a readable file with certificates in PEM at '\(file)'.")
+        }
         guard (1...256).contains(self.parallel) else {
             throw ValidationError("Expected 1 to 256 parallel jobs, but got \(self.parallel).")
         }
@@ -49,6 +55,7 @@ package struct RunnerSettings: Sendable {
     var allowances: Allowances {
         var allowances = Allowances()
         (allowances.commands, allowances.hosts, allowances.folders) = (self.commands, self.hosts, self.folders)
+        allowances.authorities = self.authorities
         return allowances
     }
 
@@ -68,6 +75,7 @@ package struct RunnerSettings: Sendable {
         let lists = [
             ("label", self.labels), ("allow-command", self.commands), ("allow-host", self.hosts),
             ("allow-folder", self.folders), ("parallel", [String(self.parallel)]), ("lease", [self.lease]),
+            ("trust", self.authorities),
         ]
         return lists.flatMap { name, values in values.map { "--\(name)=\($0)" } }
     }

@@ -1,5 +1,6 @@
 import Glibc
 import ProcessKit
+import Synchronization
 
 /// Keeps one `thalweg runner` running for a node. The runner gets its token through its input, where no job can read
 /// it, and ends when that input does: so it never outlives the node.
@@ -9,17 +10,35 @@ package final class RunnerSupervisor: Sendable {
     /// A runner that lived for so long was not failing at its start.
     private static let steadyLife = Duration.seconds(30)
     private static let lineBytes = 2_000
+    /// Stands before each line of metrics. No text of a job has it: control characters are taken out of those.
+    private static let mark = "\u{1}"
 
     private let settings: RunnerSettings
     private let token: String
     private let onNews: @Sendable (String) -> Void
     private let isStopping = Latch()
+    private let figures = Mutex((starts: 0, text: ""))
 
     /// - Parameter onNews: gets what the runner says, and what becomes of it.
     package init(_ settings: RunnerSettings, token: String, onNews: @escaping @Sendable (String) -> Void) {
         self.settings = settings
         self.token = token
         self.onNews = onNews
+    }
+
+    /// How a runner tells its metrics.
+    static func line(forMetrics text: String) -> String { text.split(separator: "\n").map { mark + $0 }.joined() }
+
+    /// What the runner has told last, and whether it runs.
+    package var metricsText: String {
+        let (starts, text) = self.figures.withLock { $0 }
+        return RunnerFigures.metric("up", "Whether the node's runner is at work.", [text.isEmpty ? " 0" : " 1"])
+            + RunnerFigures.metric("starts_total", "How often the node has started it.", [" \(starts)"]) + text
+    }
+
+    private func take(_ line: String) {
+        guard line.hasPrefix(Self.mark) else { return self.onNews(line) }
+        self.figures.withLock { $0.text = line.dropFirst().replacing(Self.mark, with: "\n") + "\n" }
     }
 
     /// Has `run` return, once the runner has ended in order.
@@ -65,6 +84,8 @@ package final class RunnerSupervisor: Sendable {
             errors: "/dev/null"
         )
         process.tell(self.token)
+        self.figures.withLock { $0.starts += 1 }
+        defer { self.figures.withLock { $0.text = "" } }
         var (lines, buffer) = (LineSplitter(), [UInt8](repeating: 0, count: Self.lineBytes))
         var source = pollfd(fd: ends[0], events: Int16(POLLIN), revents: 0)
         while true {
@@ -72,7 +93,7 @@ package final class RunnerSupervisor: Sendable {
             if poll(&source, 1, ending == nil ? 50 : 0) > 0, case let count = read(ends[0], &buffer, Self.lineBytes),
                 count > 0
             {
-                for line in lines.lines(adding: buffer[..<count]) { self.onNews(line) }
+                for line in lines.lines(adding: buffer[..<count]) { self.take(line) }
             } else if let ending {
                 return ending
             }

@@ -1,3 +1,4 @@
+import BuiltInJobs
 import JSON
 
 /// Where schedules or calendars are in the API.
@@ -29,8 +30,9 @@ extension Session {
         return self.request(method, path: named + (action.map { "/" + $0 } ?? ""), body, about: "\(collection) \(name)")
     }
 
+    /// A request below `/thalweg/v1` that names its tenant in the query.
     func request(_ method: APIRequest.Method, path: String, _ body: JSONValue?, about subject: String) -> APIRequest {
-        let query = self.connection.tenant.map { "?tenantId=" + APIRequest(.get, $0, about: "").path.dropFirst() } ?? ""
+        let query = self.connection.tenant.map { "?tenantId=" + $0.percentEncoded } ?? ""
         var request = APIRequest(method: method, root: APIRequest.ownRoot, path: path + query, subject: subject)
         if let body { request.body = .json(body) }
         request.isForAllTenants = true

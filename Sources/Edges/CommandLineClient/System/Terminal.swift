@@ -89,7 +89,8 @@ enum Console {
         _ = Self.write(text, to: STDERR_FILENO)
     }
 
-    private static func output(_ text: String) throws(ClientFailure) {
+    /// Writes to standard output as it is.
+    static func output(_ text: String) throws(ClientFailure) {
         let number = Self.write(text, to: STDOUT_FILENO)
         if number == EPIPE { throw ClientFailure(code: .outputClosed, message: "") }
         if number != 0 {

@@ -38,7 +38,7 @@ struct JobWorker: Sendable {
     /// Called for each job that has ended.
     let onReport: @Sendable (JobReport) throws -> Void
     /// Called with notes for the user.
-    let onNote: @Sendable (String) -> Void
+    let onNote: @Sendable (WorkerState.Note) -> Void
 
     /// Works until the state decides to end; returns what was done. `interrupts` yields once per signal.
     func run(interrupts: AsyncStream<Int32>) async throws -> (tally: WorkerState.Tally, failure: ClientFailure?) {
@@ -70,7 +70,7 @@ struct JobWorker: Sendable {
                             try? await Task.sleep(for: duration)
                             feed.yield(.waited)
                         }
-                    case .say(let text): self.onNote(text)
+                    case .say(let note): self.onNote(note)
                     case .killAll: group.cancelAll()
                     case .finish(let failure): return (state.tally, failure)
                     }

@@ -41,11 +41,27 @@ struct WorkerState: Equatable, Sendable {
         case handBack(ActivatedJob)
         case wait(Duration)
         /// Tell the user.
-        case say(String)
+        case say(Note)
         /// Kill the running commands.
         case killAll
         /// The end; a failure is why, if it is not because the work is done.
         case finish(ClientFailure?)
+    }
+
+    /// What the user is told.
+    enum Note: Equatable, Sendable {
+        case lostServer(String)
+        case foundServer
+        case ending(running: Int)
+
+        var text: String {
+            switch self {
+            case .lostServer(let text): text
+            case .foundServer: "connected again"
+            case .ending(0): "ending"
+            case .ending(let running): "ending; waiting for \(running) running, once more to kill them"
+            }
+        }
     }
 
     /// How many jobs ended in which way.
@@ -126,7 +142,7 @@ struct WorkerState: Equatable, Sendable {
         self.asking = .idle
         if self.failures > 0 {
             self.failures = 0
-            actions.append(.say("connected again"))
+            actions.append(.say(.foundServer))
         }
         self.isDrained = jobs.isEmpty && !self.hasEndedWhilePolling
         self.hasEndedWhilePolling = false
@@ -155,7 +171,7 @@ struct WorkerState: Equatable, Sendable {
         self.asking = .waiting
         let wait = Action.wait(RetryDelay.worker.wait(after: self.failures, jitter: jitter))
         let until = self.settings.endsWhenIdle ? "" : " until it is back"
-        return self.failures == 1 ? [.say("\(reason); trying again\(until)"), wait] : [wait]
+        return self.failures == 1 ? [.say(.lostServer("\(reason); trying again\(until)")), wait] : [wait]
     }
 
     private mutating func interrupt() -> [Action] {
@@ -166,8 +182,7 @@ struct WorkerState: Equatable, Sendable {
             ]
         }
         self.isStopping = true
-        let waits = self.running == 0 ? "" : "; waiting for \(self.running) running, once more to kill them"
-        return [.say("ending\(waits)")] + (self.asking == .polling ? [.cancelPoll] : [])
+        return [.say(.ending(running: self.running))] + (self.asking == .polling ? [.cancelPoll] : [])
     }
 
     private mutating func count(_ report: JobReport) {

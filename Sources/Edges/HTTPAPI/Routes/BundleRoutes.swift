@@ -1,3 +1,4 @@
+import Authentication
 import BPMNModel
 import BPMNParsing
 import Bundles
@@ -21,9 +22,20 @@ enum BundleRoutes {
 
     /// Bundles whose findings one answer tells.
     private static let refusalLimit = 10
+    /// A large bundle takes long, and must not hold up the connections that share a thread with its own.
+    private static let compiler = SlowLane("bundles", limit: 64)
 
     /// The files of a deployment, with each bundle's model in its place. No group ever sees YAML (decision 150).
-    static func compiled(_ resources: [DeploymentResource]) throws(Problem) -> [DeploymentResource] {
+    static func compiled(_ resources: [DeploymentResource]) async throws -> [DeploymentResource] {
+        guard resources.contains(where: { BundleFile.isNamed($0.name) }) else { return resources }
+        guard let result = await compiler.run({ Result { try compile(resources) } }) else {
+            let detail = "Too many bundles wait to be compiled; deploy again in a moment"
+            throw Problem(status: 503, title: "RESOURCE_EXHAUSTED", detail: detail)
+        }
+        return try result.get()
+    }
+
+    private static func compile(_ resources: [DeploymentResource]) throws(Problem) -> [DeploymentResource] {
         var resources = resources
         var refusals: [String] = []
         var bytes = 0

@@ -20,8 +20,10 @@ enum ConnectionRoutes {
                 query: tenantQuery
             )
         ),
-        Route(.DELETE, path) { try await $0.perform(Command(RemoveConnection(name($0), tenantID: tenantID($0)))) }
-            .needing(keeper).described(.init("Remove a connection", query: tenantQuery)),
+        Route(.DELETE, path) {
+            try await $0.perform(Command(RemoveConnection(name($0), tenantID: $0.queriedTenantID())))
+        }
+        .needing(keeper).described(.init("Remove a connection", query: tenantQuery)),
         Route(.POST, path + "/test", body: .ignored, test).needing(keeper).described(
             .init("Try a connection from this node", query: tenantQuery, gives: ["works": .boolean, "detail": .text])
         ),
@@ -46,18 +48,10 @@ enum ConnectionRoutes {
         return String(call.parameter)
     }
 
-    private static func tenantID(_ call: Call) throws(Problem) -> String {
-        try call.checkQuery(["tenantId"])
-        guard let value = call.request.target.query.split(separator: "=", maxSplits: 1).dropFirst().first else {
-            return defaultTenantID
-        }
-        return try RequestObject.checkedTenantID(Call.unescaped(value.utf8))
-    }
-
     @Sendable
     private static func save(_ call: Call) async throws -> Response {
         var row = ConnectionRecord.blank
-        (row.name, row.tenantID) = (try name(call), try tenantID(call))
+        (row.name, row.tenantID) = (try name(call), try call.queriedTenantID())
         let body = try call.object(allowed: ["type", "settings", "secrets", "processes"])
         let form = try ConnectionForm(body)
         (row.type, row.settings) = (form.type, JSONValue.object(form.settings).serialized())
@@ -76,7 +70,7 @@ enum ConnectionRoutes {
 
     @Sendable
     private static func test(_ call: Call) async throws -> Response {
-        let (name, tenantID) = (try name(call), try tenantID(call))
+        let (name, tenantID) = (try name(call), try call.queriedTenantID())
         try call.authorize { try $0.require(tenant: tenantID) }
         let connection = try opened(try await stored(name, tenantID: tenantID, call), call)
         guard let test = call.backend.configuration.runners.test else {
@@ -145,14 +139,14 @@ enum ConnectionRoutes {
             + row.settings
     }
 
-    private static func box(_ call: Call) throws(Problem) -> SecretBox {
+    static func box(_ call: Call) throws(Problem) -> SecretBox {
         guard let box = call.backend.configuration.runners.secrets else {
             throw keyProblem("a key for secrets, but this node has none")
         }
         return box
     }
 
-    private static func keyProblem(_ text: String) -> Problem {
+    static func keyProblem(_ text: String) -> Problem {
         let detail = "Expected \(text); start all nodes with the same --secrets-key-file"
         return Problem(status: 409, title: "INVALID_STATE", detail: detail)
     }

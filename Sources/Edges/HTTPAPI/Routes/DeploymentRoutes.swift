@@ -31,7 +31,7 @@ enum DeploymentRoutes {
             throw Problem.invalid("Expected 1 to \(Self.resourceLimit) resources, but got \(resources.count)")
         }
         try await call.checkQuota(of: tenantID, startsInstance: false)
-        resources = try BundleRoutes.compiled(resources)
+        resources = try await BundleRoutes.compiled(resources)
         let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         return Self.response(deployment)

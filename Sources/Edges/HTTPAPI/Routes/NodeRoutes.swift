@@ -43,7 +43,7 @@ enum NodeRoutes {
         let items = try await Self.inspect(node, call) { try await $0.log(of: node, after: after) }.map {
             JSONValue(members: ["number": .int(Int64($0.number)), "level": .string($0.level), "text": .string($0.text)])
         }
-        return .bytes(JSONValue(members: ["items": .array(items)]).serialized(), contentType: "application/json")
+        return .json(JSONValue(members: ["items": .array(items)]))
     }
 
     private static func inspect<Value>(
@@ -52,8 +52,13 @@ enum NodeRoutes {
         ask: (any InspectionGateway) async throws -> Value
     ) async throws -> Value {
         guard let inspection = call.backend.console.inspection else { throw Problem.unsupported("Looking at nodes") }
+        return try await asking(node) { try await ask(inspection) }
+    }
+
+    /// Says in the API's words why a node has not answered.
+    static func asking<Value>(_ node: UInt64, _ ask: () async throws -> Value) async throws -> Value {
         do {
-            return try await ask(inspection)
+            return try await ask()
         } catch InspectionFailure.noMember {
             throw Problem.notFound("Expected a member of this cluster, but node \(node) is none")
         } catch InspectionFailure.unreachable(let reason) {

@@ -32,6 +32,10 @@ enum OperationRoutes {
     @Sendable
     private static func metrics(_ call: Call) async throws -> Response {
         let node = await call.backend.status.metricsText() + (call.backend.health?.metricsText ?? "")
-        return .text(node + call.backend.metrics.text(), contentType: "text/plain; version=0.0.4; charset=utf-8")
+        let runner = call.backend.configuration.runners.metrics?() ?? ""
+        return .text(
+            node + runner + call.backend.metrics.text(),
+            contentType: "text/plain; version=0.0.4; charset=utf-8"
+        )
     }
 }

@@ -172,8 +172,9 @@ extension Call {
     /// What the job in the path is, if the caller holds its lease.
     ///
     /// - Parameter kind: the built-in job that it has to be; nil for any job.
-    func claim(in body: RequestObject, kind: String? = nil) async throws -> JobClaim {
-        guard let claim = try await self.submitFurther(Command(ShowClaim(try self.lease(in: body)))).as(JobClaim.self)
+    func claim(in body: RequestObject, kind: String? = nil, mayBeOver: Bool = false) async throws -> JobClaim {
+        let command = Command(ShowClaim(try self.lease(in: body), mayBeOver: mayBeOver))
+        guard let claim = try await self.submitFurther(command).as(JobClaim.self)
         else { throw Self.unexpectedAnswer(ShowClaim.name) }
         if let kind, !claim.isKind(kind) {
             throw Problem.invalid("Expected a job of type 'thalweg:\(kind)', but got \(Problem.quoted(claim.type))")

@@ -23,7 +23,7 @@ enum ScheduleRoutes {
 
     private static let changes: [Route] = [
         Route(.PUT, one) { call in
-            let (definition, secret) = try WebhookRoutes.separatingSecret(from: call.jsonBody())
+            let (definition, secret) = try WebhookRoutes.separatingSecret(of: call)
             return try await save(
                 SaveSchedule(try address(call), definition: definition, secret: secret),
                 "scheduleKey",
@@ -48,13 +48,9 @@ enum ScheduleRoutes {
         Route(.POST, "\(one)/backfill", backfill),
     ]
 
-    /// The name in the path, within the tenant of the query. Any other parameter is refused: with a mistyped one the
-    /// request would go to the default tenant.
+    /// The name in the path, within the tenant of the query.
     static func address(_ call: Call, name: String? = nil) throws(Problem) -> ScheduleAddress {
-        try call.checkQuery(call.request.method == .GET ? ["tenantId", "consistency"] : ["tenantId"])
-        let given = call.queryValues("tenantId")
-        let tenantID = given.isEmpty ? defaultTenantID : try RequestObject.checkedTenantID(given.joined(separator: ","))
-        return ScheduleAddress(name ?? Call.unescaped(call.parameter.utf8), tenantID: tenantID)
+        ScheduleAddress(name ?? Call.unescaped(call.parameter.utf8), tenantID: try call.queriedTenantID())
     }
 
     static func answer(to command: some ScheduleCommand, _ call: Call) async throws -> ScheduleAnswer {
@@ -62,10 +58,6 @@ enum ScheduleRoutes {
             throw Call.unexpectedAnswer(type(of: command).name)
         }
         return answer
-    }
-
-    static func response(_ members: KeyValuePairs<String, JSONValue>) -> Response {
-        .bytes(JSONValue(members: members).serialized(), contentType: "application/json")
     }
 
     private static func item(_ view: View, _ call: Call) async throws -> Response {
@@ -83,7 +75,7 @@ enum ScheduleRoutes {
         }
         try await call.checkQuota(of: command.tenantID, startsInstance: false)
         let answer = try await answer(to: command, call)
-        return response([keyName: .string("\(answer.key)"), "result": .string(answer.outcome.word)])
+        return .json(JSONValue(members: [keyName: .string("\(answer.key)"), "result": .string(answer.outcome.word)]))
     }
 
     @Sendable
@@ -96,7 +88,11 @@ enum ScheduleRoutes {
         )
         try await call.checkQuota(of: command.tenantID, startsInstance: true)
         let answer = try await answer(to: command, call)
-        return response(["runKey": .string("\(answer.key)"), "processInstanceKey": .string("\(answer.instance)")])
+        return .json(
+            JSONValue(members: [
+                "runKey": .string("\(answer.key)"), "processInstanceKey": .string("\(answer.instance)"),
+            ])
+        )
     }
 
     @Sendable
@@ -106,7 +102,7 @@ enum ScheduleRoutes {
         let command = BackfillSchedule(try address(call), from: from, until: until)
         try await call.checkQuota(of: command.tenantID, startsInstance: true)
         let answer = try await answer(to: command, call)
-        return response(["queued": .int(answer.queued), "alreadyRun": .int(answer.known)])
+        return .json(JSONValue(members: ["queued": .int(answer.queued), "alreadyRun": .int(answer.known)]))
     }
 
     @Sendable
@@ -128,6 +124,16 @@ enum ScheduleRoutes {
                 "reason": item.reason.map { .string($0) } ?? .null,
             ])
         }
-        return response(["items": .array(items)])
+        return .json(JSONValue(members: ["items": .array(items)]))
+    }
+}
+
+extension Call {
+    /// The tenant of the query. Any other parameter is refused: with a mistyped one the request would go to the default
+    /// tenant.
+    func queriedTenantID() throws(Problem) -> String {
+        try self.checkQuery(self.request.method == .GET ? ["tenantId", "consistency"] : ["tenantId"])
+        let given = self.queryValues("tenantId")
+        return given.isEmpty ? defaultTenantID : try RequestObject.checkedTenantID(given.joined(separator: ","))
     }
 }

@@ -1,3 +1,4 @@
+import Authentication
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -10,8 +11,9 @@ enum WebhookRoutes {
 
     private static let secretPrefix = "whsec_"
 
-    /// Takes `webhook.secret` out of a definition, which others may read.
-    static func separatingSecret(from body: [UInt8]) throws(Problem) -> (definition: [UInt8], secret: [UInt8]) {
+    /// Takes `webhook.secret` out of a definition, which others may read, and encrypts it.
+    static func separatingSecret(of call: Call) throws(Problem) -> (definition: [UInt8], secret: [UInt8]) {
+        let body = try call.jsonBody()
         guard var definition = (try? JSONParser.parse(body))?.objectValue,
             var webhook = definition["webhook"]?.objectValue,
             let given = webhook.remove("secret")
@@ -20,7 +22,29 @@ enum WebhookRoutes {
             let secret = Base64.decode(String(text.dropFirst(secretPrefix.count))), (24...64).contains(secret.count)
         else { throw .invalid("Expected '\(secretPrefix)' followed by 24 to 64 bytes in Base64 for 'webhook.secret'") }
         definition.set("webhook", .object(webhook))
-        return (JSONValue.object(definition).serialized(), secret)
+        // The same request must make the same command, to be found unchanged or to meet its receipt.
+        let context = context(of: try ScheduleRoutes.address(call))
+        let sealed = try ConnectionRoutes.box(call).seal(secret, context: context, isRepeatable: true)
+        return (JSONValue.object(definition).serialized(), Array(sealed.utf8))
+    }
+
+    private static func context(of webhook: ScheduleAddress) -> [UInt8] {
+        JSONValue(members: ["webhook": .string(webhook.name), "tenantId": .string(webhook.tenantID)]).serialized()
+    }
+
+    /// The webhook's secret, stored and decrypted. Both are empty if it has none.
+    private static func secret(of webhook: ScheduleAddress, _ call: Call) async throws -> (
+        sealed: [UInt8], key: [UInt8]
+    ) {
+        guard let sealed = try await call.submitAsNode(ShowWebhookSecret(webhook)).as(WebhookSecret.self)?.sealed else {
+            throw Call.unexpectedAnswer(ShowWebhookSecret.name)
+        }
+        guard !sealed.isEmpty else { return ([], []) }
+        let text = String(decoding: sealed, as: UTF8.self)
+        guard let key = try ConnectionRoutes.box(call).open(text, context: context(of: webhook)) else {
+            throw ConnectionRoutes.keyProblem("the key that the secret was saved with, but this node has another")
+        }
+        return (sealed, key)
     }
 
     @Sendable
@@ -33,18 +57,22 @@ enum WebhookRoutes {
                 "Expected the header fields 'webhook-id', 'webhook-timestamp' and 'webhook-signature'"
             )
         }
-        let command = DeliverWebhook(
+        var command = DeliverWebhook(
             try ScheduleRoutes.address(call),
             id: id,
             timestamp: timestamp,
-            signatures: field.split(separator: " ").filter { $0.hasPrefix("v1,") }
-                .compactMap { Base64.decode(String($0.dropFirst(3))) },
             body: call.request.body
         )
+        let signatures = field.split(separator: " ").filter { $0.hasPrefix("v1,") }.prefix(8)
+            .compactMap { Base64.decode(String($0.dropFirst(3))) }
+        let (sealed, key) = try await secret(of: command.target, call)
+        guard command.verify(signatures, key: key, sealed: sealed) else {
+            throw Call.rejected(DeliverWebhook.unsigned, DeliverWebhook.name)
+        }
         // Without an `Idempotency-Key`: a stranger must not meet the receipt of anybody's request.
         guard let answer = try await call.submitFurther(Command(command)).as(ScheduleAnswer.self) else {
             throw Call.unexpectedAnswer(DeliverWebhook.name)
         }
-        return ScheduleRoutes.response(["result": .string(answer.outcome.word)])
+        return .json(JSONValue(members: ["result": .string(answer.outcome.word)]))
     }
 }

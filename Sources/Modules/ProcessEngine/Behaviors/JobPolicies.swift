@@ -48,14 +48,24 @@ extension Execution {
         return failure
     }
 
-    /// Makes a failed attempt of an activation that has run out, if the job's policy limits its attempts' time.
+    /// Makes a failed attempt of an activation that has run out, if the job's policy limits its attempts' time. The
+    /// same for a built-in job from its fifth activation on: it may be what ends its runners (decision 167).
     ///
     /// - Returns: whether it did.
     func failsByTimeout(_ job: JobRecord) throws -> Bool {
-        guard let record = try state.processInstance(job.processInstanceKey), record.suspendedAt == nil,
-            try policy(of: job, in: record)?.timeout != nil
-        else { return false }
-        let message = "TIMEOUT: worker '\(job.worker.prefix(200))' did not answer in time"
+        guard let record = try state.processInstance(job.processInstanceKey), record.suspendedAt == nil else {
+            return false
+        }
+        let message: String
+        if try policy(of: job, in: record)?.timeout != nil {
+            message = "TIMEOUT: worker '\(job.worker.prefix(200))' did not answer in time"
+        } else if job.activations >= 5, job.type.hasPrefix("thalweg:"), !job.type.hasPrefix("thalweg:lock") {
+            message =
+                "LOST: '\(job.worker.prefix(200))' fell silent in attempt \(job.activations); "
+                + "see in its log whether this job makes it crash"
+        } else {
+            return false
+        }
         _ = try failJob(job.key, .init(retries: max(job.retries, 1) - 1, errorMessage: message), lease: nil)
         return true
     }

@@ -15,7 +15,7 @@ package struct SaveSchedule: ScheduleCommand {
 
     /// - Parameters:
     ///   - definition: a JSON object, as docs/schedules.md describes it.
-    ///   - secret: the key of a webhook; empty keeps the one that it has.
+    ///   - secret: the key of a webhook, encrypted; empty keeps the one that it has.
     package init(_ target: ScheduleAddress, definition: [UInt8], secret: [UInt8] = []) {
         self.secret = secret
         self.target = target

@@ -4,33 +4,74 @@ import JSON
 package import Records
 package import StateMachine
 
-/// A request to a schedule's webhook, signed as Standard Webhooks are. It comes from a stranger: its signature is
-/// checked here, so that the secret never leaves the group.
+/// A node asks for the secret of a webhook, as it is stored: encrypted with a key that only nodes have.
+package struct ShowWebhookSecret: ScheduleCommand {
+    package static let number: UInt8 = 197
+    package static let name = "SHOW_WEBHOOK_SECRET"
+    package static let blank = Self(ScheduleAddress())
+
+    package var target: ScheduleAddress
+
+    package init(_ target: ScheduleAddress) { self.target = target }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try target.fields(&visitor)
+    }
+
+    /// It needs no receipt, and writes nothing to the log.
+    package var lane: RequestLane { .local }
+
+    package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        .content(WebhookSecret(sealed: try transaction.state.schedule(target.name, tenantID: tenantID)?.secret ?? []))
+    }
+}
+
+/// The encrypted secret of a webhook.
+package struct WebhookSecret: AnswerKind, FieldCoded {
+    package static let number: UInt8 = 183
+    package static let blank = Self(sealed: [])
+
+    /// Empty if there is no such webhook, or it has no secret.
+    package var sealed: [UInt8]
+    package var receipt: Receipt? { nil }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.blob("sealed", &sealed)
+    }
+}
+
+/// A request to a schedule's webhook, signed as Standard Webhooks are. It comes from a stranger: the node that takes
+/// it calls `verify`, as only nodes can decrypt the secret (decision 168).
 package struct DeliverWebhook: ScheduleCommand {
     package static let number: UInt8 = 188
     package static let name = "DELIVER_WEBHOOK"
-    package static let blank = Self(ScheduleAddress(), id: "", timestamp: 0, signatures: [], body: [])
+    package static let blank = Self(ScheduleAddress(), id: "", timestamp: 0, body: [])
     /// Seconds by which a request may be early or late.
     private static let tolerance: Int64 = 300
+
+    /// All that a stranger is told.
+    package static let unsigned = Rejection(
+        .forbidden,
+        "Expected a request that is signed with the secret of a webhook of this name"
+    )
 
     package var target: ScheduleAddress
     private var id: String
     private var timestamp: Int64
-    /// 32 bytes each, one after the other.
-    private var signatures: [UInt8]
+    /// The stored secret that it was found to be signed with.
+    private var secret: [UInt8] = []
     private var body: [UInt8]
 
     /// - Parameter timestamp: seconds since 1970.
-    package init(_ target: ScheduleAddress, id: String, timestamp: Int64, signatures: [[UInt8]], body: [UInt8]) {
+    package init(_ target: ScheduleAddress, id: String, timestamp: Int64, body: [UInt8]) {
         (self.target, self.id, self.timestamp, self.body) = (target, id, timestamp, body)
-        self.signatures = signatures.filter { $0.count == 32 }.prefix(8).flatMap { $0 }
     }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try target.fields(&visitor)
         try visitor.field("id", &id)
         try visitor.field("timestamp", &timestamp)
-        try visitor.blob("signatures", &signatures)
+        try visitor.blob("secret", &secret)
         try visitor.blob("body", &body)
     }
 
@@ -42,10 +83,9 @@ package struct DeliverWebhook: ScheduleCommand {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         transaction.work += body.count / 4_096
         // A stranger does not learn whether the schedule is there.
-        guard let row = try transaction.state.schedule(target.name, tenantID: tenantID), isSigned(with: row.secret)
-        else {
-            throw Rejection(.forbidden, "Expected a request that is signed with the secret of a webhook of this name")
-        }
+        guard let row = try transaction.state.schedule(target.name, tenantID: tenantID), !secret.isEmpty,
+            secret == row.secret
+        else { throw Self.unsigned }
         let now = transaction.now.seconds
         guard (now - Self.tolerance...now + Self.tolerance).contains(timestamp) else {
             throw Rejection(.forbidden, "Expected a 'webhook-timestamp' within five minutes of \(now); sign it anew")
@@ -66,13 +106,16 @@ package struct DeliverWebhook: ScheduleCommand {
         return .content(answer)
     }
 
-    private func isSigned(with secret: [UInt8]) -> Bool {
+    /// Makes it one that the group takes for as long as the webhook has this secret, if one of the signatures is right.
+    ///
+    /// - Parameter key: what `sealed` is when it is decrypted.
+    package mutating func verify(_ signatures: [[UInt8]], key: [UInt8], sealed: [UInt8]) -> Bool {
         // With a dot in the id, the same signed text could be cut into another id, timestamp and body.
-        guard !secret.isEmpty, !id.isEmpty, !id.utf8.contains(UInt8(ascii: ".")) else { return false }
-        let expected = Digest.signature(of: Array("\(id).\(timestamp).".utf8) + body, key: secret)
-        return stride(from: 0, to: signatures.count, by: 32).contains {
-            Digest.areEqual(Array(signatures[$0...].prefix(32)), expected)
-        }
+        guard !key.isEmpty, !id.isEmpty, !id.utf8.contains(UInt8(ascii: ".")) else { return false }
+        let expected = Digest.signature(of: Array("\(id).\(timestamp).".utf8) + body, key: key)
+        guard signatures.contains(where: { Digest.areEqual($0, expected) }) else { return false }
+        secret = sealed
+        return true
     }
 
     /// The body as JSON, or else as a text.

@@ -93,8 +93,8 @@ final class TestCluster: Sendable {
     // MARK: Running
 
     /// Starts nodes and waits until each of them listens, and all are well.
-    func start(_ nodes: Int...) async throws {
-        for node in nodes { try await onOwnThread { try self[node].launch() } }
+    func start(_ nodes: Int..., options: (_ node: Int) -> [String] = { _ in [] }) async throws {
+        for node in nodes { try await onOwnThread { [own = options(node)] in try self[node].launch(own) } }
         for node in nodes { try await untilHealthy(node) }
     }
 
@@ -107,6 +107,17 @@ final class TestCluster: Sendable {
     func untilHealthy(_ node: Int) async throws {
         _ = try await eventually("a healthy cluster seen by node \(node)", within: .seconds(40)) {
             try await status(node)["verdict"].stringValue == "healthy" ? true : nil
+        }
+    }
+
+    /// The node that leads group 1, once one of them says that it does.
+    func leader() async throws -> Int {
+        try await eventually("a leader", within: .seconds(60)) {
+            for node in 1...servers.count {
+                let groups = try? await self[node].call(.get("/thalweg/v1/cluster/status"))["groups"].arrayValue
+                if groups?.first(where: { $0.integer("group") == 1 })?.integer("leader") == Int64(node) { return node }
+            }
+            return nil
         }
     }
 

@@ -152,7 +152,8 @@ def walk_as_runner():
         activation = {"type": f"thalweg:{kind}", "timeout": 600_000, "maxJobsToActivate": 1, "withLease": True}
         job = step("POST /v2/jobs/activation", activation)["jobs"][0]
         entries = [{"sequence": 1, "stream": "NOTE", "text": "a"}]
-        for action, body in [(kind, {"name": "a"}), ("connection", {}), ("log", {"entries": entries})]:
+        piece = {"offset": 0, "length": 1, "frames": "AAAA"}
+        for action, body in [(kind, {"name": "a"}), ("connection", {}), ("log", {"entries": entries}), ("whole-log", piece)]:
             body["jobLeaseToken"] = job["jobLeaseToken"]
             step(f"POST /thalweg/v1/jobs/{{jobKey}}/{action}", body, jobKey=job["jobKey"])
 

@@ -48,7 +48,7 @@ extension FuzzTarget {
         outputs: {o: =c}
         timeout: 1h
         onError: {codes: [B], steps: [http: =error.message]}
-        finally: [parallel: [{id: f, set: 1e3}, lock: l]]
+        finally: [parallel: [{id: f, set: 1e3}, lock: l, {each: {rowsOf: r.csv}, steps: [job: x]}]]
         """,
     ]
 }

@@ -1,0 +1,80 @@
+import FEEL
+import Glibc
+import JSON
+
+/// The actions `rows` and `files`, which loops are made of (decision 166). Without `page` they find the pages; with one
+/// of these they give its items.
+extension FileJob {
+    private static let pageItems = 500
+    /// A page ends with the row that takes it beyond this.
+    private static let pageBytes = 256 << 10
+    private static let pageLimit = 30_000
+    private static let fileLimit = 200_000
+
+    func rows(zones: any TimeZoneRules, _ bookmarks: RowBookmarks) throws -> JSONValue {
+        let (file, rules) = (try FileSource(place("path")), try RowRules(with, zones: zones))
+        let options = with.members.filter { $0.key != "page" }.flatMap { [JSONValue.string($0.key), $0.value] }
+        let subject = file.stamp + String(decoding: JSONValue.array(options).serialized(), as: UTF8.self)
+        func next(_ rows: OpenRows) throws -> JSONValue? {
+            guard let row = try rows.next(in: file, attempt) else { return nil }
+            do {
+                return try rules.apply(to: row, index: rows.position) { _ in }
+            } catch {
+                throw JobFailure("BAD_ROW", "row \(rows.position): \(error.text)", isFinal: true)
+            }
+        }
+        guard let page = try with.object("page", names: "before count stamp") else {
+            let rows = try OpenRows(with, subject: subject)
+            return try pages(stamp: file.stamp) { try next(rows) }
+        }
+        guard try page.text("stamp") == file.stamp else {
+            let text =
+                "\(quoted(file.path)) has changed since the loop began; put it back as it was, or start a new run"
+            throw JobFailure("CHANGED", text, isFinal: true)
+        }
+        let before = try page.integer("before", in: 0...Int.max) ?? 0
+        let rows = try bookmarks.take(subject, before: before) ?? OpenRows(with, subject: subject)
+        while rows.position < before, try rows.next(in: file, attempt) != nil {}
+        let items = try (0..<(page.integer("count", in: 1...Self.pageItems) ?? 1)).compactMap { _ in try next(rows) }
+        try file.checkUnchanged()
+        bookmarks.keep(rows)
+        return JSONValue(members: ["items": .array(items)])
+    }
+
+    /// Reads all rows, so that a loop over a file with a fault does not begin.
+    private func pages(stamp: String, _ next: () throws -> JSONValue?) throws -> JSONValue {
+        var (pages, before) = ([JSONValue](), 0)
+        while true {
+            var (count, bytes) = (0, 0)
+            while count < Self.pageItems, bytes < Self.pageBytes, let row = try next() {
+                (count, bytes) = (count + 1, bytes + row.serialized().count)
+            }
+            guard count > 0 else { return JSONValue(members: ["count": .count(before), "pages": .array(pages)]) }
+            guard pages.count < Self.pageLimit else {
+                throw JobFailure.tooLarge(
+                    "Expected at most \(Self.pageLimit) pages of rows, but got more; split the file"
+                )
+            }
+            pages.append(
+                JSONValue(members: ["before": .count(before), "count": .count(count), "stamp": .string(stamp)])
+            )
+            before += count
+        }
+    }
+
+    /// A page is a range of names, so the steps of a loop may move or delete their files.
+    func files() throws -> JSONValue {
+        if let page = try with.object("page", names: "before first last") {
+            let (first, last) = (try page.required("first"), try page.required("last"))
+            return JSONValue(members: ["items": try listed { first <= $0 && $0 <= last }])
+        }
+        let names = try matching(limit: Self.fileLimit).filter { $0.facts?.kind == S_IFREG }.map(\.name)
+        let pages = stride(from: 0, to: names.count, by: Self.pageItems).map { start in
+            JSONValue(members: [
+                "before": .count(start), "first": .string(names[start]),
+                "last": .string(names[min(start + Self.pageItems, names.count) - 1]),
+            ])
+        }
+        return JSONValue(members: ["count": .count(names.count), "pages": .array(pages)])
+    }
+}

@@ -1,0 +1,30 @@
+import CJobs
+import Glibc
+import Synchronization
+
+/// The keepers of this process that wait for another program (decision 164).
+enum IdleKeepers {
+    /// The one that has waited longest comes first.
+    private static let all = Mutex<[(keeper: cjobs_keeper, since: Int64)]>([])
+
+    /// The one that has waited least, so that those that are not needed come to their end.
+    static func take() -> cjobs_keeper? {
+        let limit = Attempt.now - Int64(CJOBS_IDLE_MILLISECONDS)
+        let (old, found) = all.withLock { all in
+            let old = all.prefix { $0.since < limit }.map(\.keeper)
+            all.removeFirst(old.count)
+            return (old, all.popLast()?.keeper)
+        }
+        for keeper in old { dismiss(keeper) }
+        return found
+    }
+
+    static func add(_ keeper: cjobs_keeper) { all.withLock { $0.append((keeper, Attempt.now)) } }
+
+    /// Ends one that has no program.
+    static func dismiss(_ keeper: cjobs_keeper) {
+        if keeper.control >= 0 { close(keeper.control) }
+        kill(keeper.identifier, SIGKILL)
+        while waitpid(keeper.identifier, nil, 0) < 0, errno == EINTR {}
+    }
+}

@@ -1,0 +1,117 @@
+import BPMNParsing
+import JSON
+
+/// `each`: over a list, or page by page over the rows of a file or the files of a folder (decision 166).
+extension Compiler {
+    /// The keys that say how the rows of a file are read.
+    static let rowOptions = ["format", "encoding", "delimiter", "header", "columns", "element", "schema"]
+
+    mutating func loop(_ step: Step) -> Block {
+        guard let node = step["each"] else { return Block() }
+        let title = step.title ?? "each \(step["as"]?.scalar ?? "item")"
+        guard node.entries != nil else {
+            let list = self.computed(node).attribute
+            return self.items(of: step, id: step.id, name: title, over: list, into: step.variable)
+        }
+        let (source, collects) = (self.source(node), step["collect"] != nil)
+        func part(_ name: String) -> Step { Step(node: node, id: step.part(name), action: "file") }
+        var open = self.builtIn("file", with: Formula(source: "_source"), part("open"), into: "_pages")
+        let wanted = Formula(source: "context put(_source, \"page\", _place)")
+        var read = self.builtIn("file", with: wanted, part("read"), into: "_page")
+        (open.figures[0].name, read.figures[0].name) = ("find the pages", "read a page")
+        let counter = ("loopCounter", "=_place.before + loopCounter")
+        let items = self.items(
+            of: step,
+            id: step.part("item"),
+            name: title,
+            over: "=_page.items",
+            into: "_part",
+            [counter]
+        )
+        var pages = self.subProcess(step.part("page"), name: "each page", read.followed(by: items))
+        pages.figures[0].extensions = Self.mappings(inputs: [("_page", "=null"), ("_part", "=null")])
+        pages.figures[0].parts = [
+            Self.repetition(over: "=_pages.pages", as: "_place", collecting: collects ? ("_parts", "_part") : nil)
+        ]
+        var whole = self.subProcess(step.id, name: title, open.followed(by: pages))
+        whole.figures[0].extensions = Self.mappings(
+            inputs: [("_source", source.attribute), ("_pages", "=null"), ("_parts", "=null")],
+            output: collects ? step.variable.map { ($0, "=for part in _parts, entry in part return entry") } : nil
+        )
+        return whole
+    }
+
+    /// The arguments of the file job that reads the pages.
+    private mutating func source(_ node: YAMLNode) -> Formula {
+        let isRows = node["rowsOf"] != nil
+        let (path, options) = isRows ? ("rowsOf", Self.rowOptions) : ("filesIn", ["pattern"])
+        var arguments = [(key: "action", value: Formula(text: isRows ? "rows" : "files"))]
+        for entry in node.entries ?? [] {
+            if entry.name == path {
+                arguments.append(("path", self.text(entry.value)))
+            } else if options.contains(entry.name) {
+                arguments.append((entry.name, self.value(entry.value)))
+            } else if node[path] != nil, (Self.rowOptions + ["filesIn", "pattern"]).contains(entry.name) {
+                let message = "Expected a key that goes with '\(path)', but got '\(entry.name)'."
+                self.findings.add(.bundleKey, at: entry.key, message, advice: "Remove it.")
+            }
+        }
+        return Formula(entries: arguments)
+    }
+
+    /// The steps of a loop, once for each item of a list.
+    ///
+    /// - Parameters:
+    ///   - result: the variable for what is collected.
+    ///   - inputs: are set for each item.
+    private mutating func items(
+        of step: Step,
+        id: String,
+        name: String,
+        over list: String,
+        into result: String?,
+        _ inputs: [(target: String, source: String)] = []
+    ) -> Block {
+        let before = self.names.visible
+        let item = step["as"]?.scalar ?? "item"
+        if let name = step["as"] { self.declare(name, as: .item) }
+        self.names.visible.formUnion([item, "loopCounter"])
+        self.names.locals.append([])
+        let body = self.sequence(step["steps"])
+        let collected = step["collect"].map { (variable: result ?? "", value: self.computed($0).source) }
+        let locals = self.names.locals.removeLast()
+        self.names.visible = before
+        if collected != nil { self.requireID(of: step, "a loop with 'collect'") }
+        let concurrency = step["concurrency"]?.value?.int64Value ?? 1
+        var block = self.subProcess(id, name: name, body)
+        block.figures[0].extensions = Self.mappings(inputs: inputs + locals.map { ($0, "=null") })
+        if concurrency > 1 {
+            block.figures[0].extensions.append(XMLElement("thalweg:concurrency", ["limit": "\(concurrency)"]))
+        }
+        block.figures[0].parts = [
+            Self.repetition(over: list, as: item, collecting: collected, isSequential: concurrency <= 1)
+        ]
+        return block
+    }
+
+    private static func repetition(
+        over list: String,
+        as item: String,
+        collecting collected: (variable: String, value: String)?,
+        isSequential: Bool = true
+    ) -> XMLElement {
+        let settings = XMLElement(
+            "zeebe:loopCharacteristics",
+            [
+                "inputCollection": list, "inputElement": item, "outputCollection": collected?.variable,
+                // Without parentheses, a name would be taken for a variable that each item is to have of its own.
+                "outputElement": collected.map { "=(\($0.value))" },
+            ]
+        )
+        return XMLElement(
+            "multiInstanceLoopCharacteristics",
+            ["isSequential": isSequential ? "true" : nil],
+            [XMLElement("extensionElements", [:], [settings])]
+        )
+    }
+}

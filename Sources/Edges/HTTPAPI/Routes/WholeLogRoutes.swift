@@ -1,0 +1,114 @@
+import Foundation
+import Gateway
+import Identifiers
+import JSON
+import NIOHTTP1
+import ProcessEngine
+import Runners
+
+/// Logs that are longer than what is replicated. Nodes only keep and hand out their bytes (decision 165).
+enum WholeLogRoutes {
+    private static let parts = "/thalweg/v1/job-logs/parts"
+
+    static let routes = [
+        Route(.POST, "/thalweg/v1/jobs/{jobKey}/whole-log", append).needing(RunnerRoutes.holder).described(
+            .init(
+                "Add compressed text to the whole log of a job",
+                takes: ["jobLeaseToken frames": .name, "offset length": .integer(in: positions)]
+            )
+        ),
+        Route(.GET, parts, list).needing(.login).described(
+            .init(
+                "List the parts of whole logs that the nodes have",
+                query: ["key?": .key],
+                gives: [
+                    "items": [
+                        [
+                            "name processDefinitionId elementId tenantId": .text, "nodeId attempt offset": .integer,
+                            "jobKey processInstanceKey": .key,
+                        ]
+                    ],
+                    "page": ["totalItems": .integer], "silentNodes": [.integer],
+                ]
+            )
+        ),
+        Route(.GET, parts + "/{name}", read).needing(.oneOf([.readInstance])).described(
+            .init(
+                "Get the next MiB of a part of a whole log",
+                query: ["from?": .integer(in: positions)],
+                answers: [.other("application/zstd")]
+            )
+        ),
+    ]
+
+    private static let positions: ClosedRange<Int64> = 0...(1 << 52)
+
+    private static func gateway(_ call: Call) throws(Problem) -> any JobLogGateway {
+        guard let logs = call.backend.configuration.runners.wholeLogs else { throw .unsupported("Keeping whole logs") }
+        return logs
+    }
+
+    private static func mayRead(_ part: JobLogPart, _ call: Call) -> Bool {
+        call.access.map { $0.tenants.contains(part.tenantID) && $0.allows(.readInstance, on: part.processID) } ?? true
+    }
+
+    @Sendable
+    private static func append(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["jobLeaseToken", "offset", "length", "frames"])
+        let claim = try await call.claim(in: body, mayBeOver: true)
+        var place = JobLogPart()
+        (place.jobKey, place.attempt) = (try call.key("jobKey").rawValue, Int64(claim.attempt))
+        (place.instanceKey, place.rootInstanceKey) = (claim.processInstanceKey.rawValue, claim.rootInstanceKey.rawValue)
+        (place.processID, place.elementID, place.tenantID) = (claim.processID, claim.elementID, claim.tenantID)
+        place.offset = try body.requiredInteger("offset", in: positions)
+        let length = try body.requiredInteger("length", in: positions)
+        guard let frames = Data(base64Encoded: try body.requiredString("frames")) else {
+            throw Problem.invalid("Expected Base64 for 'frames', but got something else")
+        }
+        do {
+            try await gateway(call).append(Array(frames), at: place, length: length)
+        } catch let refusal as JobLogRefusal {
+            throw Problem(status: 409, title: "INVALID_STATE", detail: refusal.reason)
+        }
+        return .done()
+    }
+
+    @Sendable
+    private static func list(_ call: Call) async throws -> Response {
+        try call.checkQuery(["key"])
+        let key = try call.queryValues("key").first.map { try Call.key($0, name: "key").rawValue }
+        let (found, silent) = try await gateway(call).parts(of: key)
+        let items = found.filter { mayRead($0, call) }
+            .sorted { ($0.jobKey, $0.attempt, $0.offset, $0.node) < ($1.jobKey, $1.attempt, $1.offset, $1.node) }
+            .map { part in
+                JSONValue(members: [
+                    "name": .string(part.name), "nodeId": .int(Int64(clamping: part.node)),
+                    "jobKey": .string("\(part.jobKey)"), "attempt": .int(part.attempt), "offset": .int(part.offset),
+                    "processInstanceKey": .string("\(part.instanceKey)"),
+                    "processDefinitionId": .string(part.processID),
+                    "elementId": .string(part.elementID), "tenantId": .string(part.tenantID),
+                ])
+            }
+        return .json(
+            JSONValue(members: [
+                "items": .array(items), "page": JSONValue(members: ["totalItems": .int(Int64(items.count))]),
+                "silentNodes": .array(silent.map { .int(Int64(clamping: $0)) }),
+            ])
+        )
+    }
+
+    @Sendable
+    private static func read(_ call: Call) async throws -> Response {
+        try call.checkQuery(["from"])
+        let (name, given) = (String(call.parameter), call.queryValues("from").first ?? "0")
+        guard let start = Int64(given), positions.contains(start) else {
+            throw Problem.invalid("Expected a number of bytes for 'from', but got \(Problem.quoted(given))")
+        }
+        let missing = Problem.notFound("Expected a part \(Problem.quoted(name)) of a log, but there is none")
+        guard let node = UInt64(name.prefix { $0 != "-" }) else { throw missing }
+        let logs = try gateway(call)
+        let found = try await NodeRoutes.asking(node) { try await logs.read(name, of: node, from: start) }
+        guard let found, mayRead(found.part, call) else { throw missing }
+        return .bytes(found.bytes, contentType: "application/zstd")
+    }
+}

@@ -1,0 +1,40 @@
+import ArgumentParser
+
+/// Built-in jobs, bundles and schedules.
+struct JobsCommand: ParsableCommand {
+    /// What can be measured by itself.
+    enum Part: String, CaseIterable, ExpressibleByArgument {
+        case shell, rows, burst, idle
+    }
+
+    static let configuration = CommandConfiguration(
+        commandName: "jobs",
+        abstract: "Shell jobs on three nodes, a loop over rows, schedules that are due at once, and idle ones.",
+        discussion: """
+            EXAMPLES
+              thalweg-bench jobs --json result.json
+              thalweg-bench jobs --only shell --quick
+            """
+    )
+
+    @OptionGroup var options: BenchOptions
+
+    @Option(help: "Measure only this; repeatable.")
+    var only: [Part] = []
+
+    func run() throws {
+        try self.options.report { report, folder, launcher in
+            let jobs = JobsMeasurement(options: self.options, launcher: launcher, folder: folder)
+            let schedules = SchedulesMeasurement(options: self.options, launcher: launcher, folder: folder)
+            for part in self.only.isEmpty ? Part.allCases : self.only {
+                Progress.line("measuring \(part.rawValue)")
+                switch part {
+                case .shell: try jobs.shell(&report)
+                case .rows: try jobs.rows(&report)
+                case .burst: try schedules.burst(&report)
+                case .idle: try schedules.idle(&report)
+                }
+            }
+        }
+    }
+}

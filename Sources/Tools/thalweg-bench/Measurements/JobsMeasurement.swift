@@ -1,0 +1,133 @@
+import Glibc
+import JSON
+import ProcessKit
+
+/// What built-in jobs cost. Each figure is from a run of a bundle, from its start to its end.
+struct JobsMeasurement {
+    let options: BenchOptions
+    let launcher: ServerLauncher
+    let folder: TemporaryFolder
+
+    /// Deploys a bundle of these steps and runs it. It ends only if all its jobs have succeeded.
+    ///
+    /// - Returns: seconds.
+    private static func run(_ steps: String, _ client: SequentialClient) throws -> Double {
+        let bundle = Array("name: measured\nsteps: [\(steps)]".utf8)
+        let deployed = try client.json(client.requests.deployment(fileName: "measured.bundle.yaml", model: bundle))
+        let key = deployed["deployments"].arrayValue?.first?["processDefinition"].text("processDefinitionKey") ?? ""
+        let body = #"{"processDefinitionKey":"\#(key)","awaitCompletion":true,"requestTimeout":600000}"#
+        return try client.time(client.requests.post("/v2/process-instances", body), expected: 200).seconds
+    }
+
+    // MARK: Shell jobs
+
+    func shell(_ report: inout Report) throws {
+        let cluster = try ThalwegCluster(
+            self.launcher.executable,
+            in: self.folder,
+            at: [NodePlace(), NodePlace(), NodePlace()],
+            options: ["--runner", "--runner-allow-command", "/bin/true", "--runner-allow-command", "/bin/echo"]
+        )
+        defer { cluster.stop() }
+        let client = try SequentialClient(cluster.leaderEndpoint())
+        func each(_ count: Int, atOnce: Int, _ command: String = "/bin/true") throws -> Double {
+            let loop = "{each: 'for i in 1..\(count) return i', concurrency: \(atOnce), steps: [shell: [\(command)]]}"
+            return try Self.run(loop, client) / Double(count)
+        }
+        _ = try each(100, atOnce: 64)
+
+        let times = try (0..<3).map { _ in try each(self.options.scaled(500), atOnce: 1) * 1e3 }
+        let title = "Shell job, from its creation to its end, three nodes"
+        var overhead = Measurement(id: "jobs.overhead", title: title, medianOf: times, unit: .milliseconds)
+        overhead.aim = Aim(direction: .atMost, limit: 20)
+        report.add(overhead)
+
+        let count = self.options.scaled(4_000)
+        let rates = try (0..<3).map { _ in try 1 / each(count, atOnce: 64) }
+        var rate = Measurement(id: "jobs.shell", title: "Shell jobs, three nodes", medianOf: rates, unit: .perSecond)
+        rate.aim = Aim(direction: .atLeast, limit: 500)
+        rate.add("with a line of log each", try 1 / each(count, atOnce: 64, "/bin/echo, a"), .perSecond)
+        let bare = try Self.bareRate(count: count)
+        rate.add("the machine starts programs", bare, .perSecond)
+        rate.add("share of that", rate.value / bare, .ratio)
+        report.add(rate)
+    }
+
+    /// How often a second all processors together can start `/bin/true` and wait for it.
+    private static func bareRate(count: Int) throws -> Double {
+        let (threads, hasFailed, width) = (ThreadGroup(), Latch(), sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+        let start = monotonicNanoseconds()
+        for _ in 0..<width {
+            threads.start("spawn") {
+                let words = [strdup("true"), nil]
+                defer { free(words[0]) }
+                for _ in 0..<count / width {
+                    var child: pid_t = 0
+                    guard posix_spawn(&child, "/bin/true", nil, nil, words, [nil]) == 0 else { return hasFailed.set() }
+                    waitpid(child, nil, 0)
+                }
+            }
+        }
+        guard threads.join(seconds: 600), !hasFailed.value else { throw BenchError("Expected /bin/true to start") }
+        return Double(count / width * width) / (monotonicNanoseconds() - start).seconds
+    }
+
+    // MARK: Rows
+
+    func rows(_ report: inout Report) throws {
+        let (few, many) = (try self.loop(self.options.scaled(3_000)), try self.loop(self.options.scaled(30_000)))
+        var flat = Measurement(
+            id: "jobs.rows.flat",
+            title: "Cost of a row, in ten times as many",
+            value: many.value / few.value,
+            unit: .ratio
+        )
+        flat.aim = Aim(direction: .atMost, limit: 1.25)
+        for measurement in [few, many, flat] { report.add(measurement) }
+    }
+
+    /// One job for each row of a file, on a new server.
+    private func loop(_ count: Int) throws -> Measurement {
+        let path = self.folder.newPath("rows")
+        try Files.makeFolder(path)
+        let files = try Files.absolute(path)
+        let rows = (1...count).map { "\($0),an article with a name of some length,\($0 % 997).95\n" }
+        try Files.write(("sku,name,net\n" + rows.joined()).utf8, to: "\(files)/prices.csv")
+        let server = try self.launcher.start(data: self.folder.newPath("data"))
+        defer { server.stop() }
+        let runner = try ChildProcess(
+            [self.launcher.executable, "runner", "--url", "http://127.0.0.1:\(server.port)", "--allow-folder", files],
+            output: .file("/dev/null"),
+            errors: self.launcher.logPath
+        )
+        defer { runner.kill() }
+        let client = try SequentialClient(port: server.port)
+        try server.awaitReadiness()
+        _ = try Self.run("transform: {expression: '1'}", client)
+        let job = "transform: {expression: net * 1.19, variables: {net: =item.net}}"
+        let source = "{rowsOf: prices.csv, schema: {net: {type: number}}}"
+        let seconds = try Self.run("{each: \(source), concurrency: 32, steps: [\(job)]}", client)
+        var measurement = Measurement(
+            id: "jobs.rows.\(count)",
+            title: "A row with one job, of \(Unit.count.text(Double(count)))",
+            value: seconds / Double(count) * 1e6,
+            unit: .microseconds
+        )
+        for (name, process) in [("node", server.processID), ("runner", runner.identifier)] {
+            let bytes = ProcessFacts(processID: process).peakResidentBytes ?? 0
+            measurement.add("most memory of the \(name)", Double(bytes) / 1e6, .megabytes)
+        }
+        return measurement
+    }
+}
+
+extension ServerProcess {
+    /// Waits until it takes commands.
+    func awaitReadiness() throws {
+        let address = HTTPAddress(port: self.port)
+        let isReady = waitFor(seconds: 60) {
+            (try? HTTPConnection.send(.get("/thalweg/v1/ready"), to: address))?.status == 200 ? true : nil
+        }
+        guard isReady == true else { throw BenchError("Expected a ready server within a minute") }
+    }
+}
