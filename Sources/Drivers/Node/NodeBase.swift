@@ -21,6 +21,7 @@ struct NodeBase: Sendable {
     let blame: CrashBlame
     let damages: DamageWatch
     let chunks: ChunkStore
+    let jobLogs: JobLogShelf
     /// For what reads states and blocks.
     let queryThreads = NIOThreadPool(numberOfThreads: 4)
     let logger: Logger
@@ -50,6 +51,11 @@ struct NodeBase: Sendable {
         blame = CrashBlame(file: crashFile) { groups.post($0, $1) }
         damages = DamageWatch(logger: logger) { groups.post($0, .damageFound($1)) }
         chunks = ChunkStore(folder, logger: logger)
+        jobLogs = JobLogShelf(
+            folder: "\(folder.path)/job-logs",
+            retention: configuration.historyRetention,
+            room: configuration.jobLogBytes
+        )
         log = try Self.openLog(folder, onFailure: configuration.onFailure)
     }
 

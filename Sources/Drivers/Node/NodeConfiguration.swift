@@ -33,6 +33,8 @@ package struct NodeConfiguration: Sendable {
     package var objectGrace = Duration.seconds(900)
     /// Filled by whoever writes the log.
     package var recentLog = RecentLog()
+    /// What the whole logs of jobs may take on the disk.
+    package var jobLogBytes: Int64 = 4 << 30
     /// Called when the node cannot go on; it must end the process.
     package var onFailure: @Sendable (String) -> Void
 

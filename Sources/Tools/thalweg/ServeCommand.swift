@@ -200,6 +200,7 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.backups = try backups.settings(data: data)
         configuration.objectGrace = try objects.grace()
         configuration.actsAsNextRelease = actAsNextRelease
+        configuration.jobLogBytes = Int64(runner.jobLogMegabytes) << 20
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         try await serve(configuration, until: stop, logger: logger)
@@ -265,6 +266,7 @@ struct ServeCommand: AsyncParsableCommand {
         }
         api.blobs = node.blobs
         let gate = try await access.login.gate(of: node, data: data, isLocal: access.isLocal(host: host), logger)
+        let ownRunner = runner.runner(of: node, &api, hasTenants: access.login.multiTenancy, logger)
         let server = HTTPAPI.makeServer(
             configuration: api,
             commands: node.commands,
@@ -296,9 +298,7 @@ struct ServeCommand: AsyncParsableCommand {
                     .init(service: Reload(node: node, tls: api.tls, logger: logger)),
                     .init(service: LeadershipHandover(node: node)),
                 ]
-                    + runner.runner(of: node, api, hasTenants: access.login.multiTenancy, logger).map {
-                        .init(service: $0)
-                    }
+                    + ownRunner.map { .init(service: $0) }
                     + (opening.map { [.init(service: $0)] } ?? []),
                 logger: logger
             )

@@ -47,6 +47,9 @@ enum ForwardedRequest: Hashable, Sendable {
     case logWanted(after: Int)
     /// About the content of large objects; answered by `ChunkExchange`.
     case chunks(ChunkRequest)
+    /// Somebody reads whole logs of jobs through the sender; answered by `NodeInspection`, like `logPartWanted`.
+    case logPartsWanted(key: Int64?)
+    case logPartWanted(name: String, start: Int64)
 
     static let version: UInt8 = 2
 
@@ -125,6 +128,13 @@ enum ForwardedRequest: Hashable, Sendable {
         case .logWanted(let after):
             ForwardedRequest.begin(82, &writer)
             writer.write(after)
+        case .logPartsWanted(let key):
+            ForwardedRequest.begin(160, &writer)
+            writer.write(key)
+        case .logPartWanted(let name, let start):
+            ForwardedRequest.begin(161, &writer)
+            writer.write(name)
+            writer.write(start)
         }
         return writer.bytes
     }
@@ -236,6 +246,8 @@ enum ForwardedRequest: Hashable, Sendable {
         case 81: self = .figuresWanted
         case 82: self = .logWanted(after: try reader.int())
         case 90: self = .chunks(try ChunkRequest(from: &reader))
+        case 160: self = .logPartsWanted(key: try reader.optional { try $0.int64() })
+        case 161: self = .logPartWanted(name: try reader.string(), start: try reader.int64())
         case 70: self = .confirmIdentities
         case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))
