@@ -30,6 +30,20 @@ import Testing
         #expect(state.step(.polled([])) == [.poll(count: 2, isLong: true)])
     }
 
+    @Test func `a runner with a backlog claims when half its places are free, or after a moment`() throws {
+        var state = WorkerState(settings: .init(parallel: 6, jobLimit: nil, endsWhenIdle: false, gathersPlaces: true))
+        let jobs = try (1...9).map { try self.job("\($0)") }
+        _ = state.step(.started)
+        _ = state.step(.polled(Array(jobs[..<6])))
+
+        #expect(state.step(self.ended("1")) == [.wait(WorkerState.gatheringTime)])
+        #expect(state.step(self.ended("2")) == [])
+        #expect(state.step(self.ended("3")) == [.poll(count: 3, isLong: true)])
+        _ = state.step(.polled(Array(jobs[6...])))
+        #expect(state.step(self.ended("4")) == [])
+        #expect(state.step(.waited) == [.poll(count: 1, isLong: true)])
+    }
+
     @Test func `it does not ask while every place is taken`() throws {
         var state = self.worker(parallel: 1)
         let one = try self.job("1")

@@ -20,7 +20,11 @@ extension FileJob {
             do {
                 return try rules.apply(to: row, index: rows.position) { _ in }
             } catch {
-                throw JobFailure("BAD_ROW", "row \(rows.position): \(error.text)", isFinal: true)
+                throw JobFailure(
+                    "BAD_ROW",
+                    "row \(rows.position) of \(quoted(file.path)): \(error.text)",
+                    isFinal: true
+                )
             }
         }
         guard let page = try with.object("page", names: "before count stamp") else {

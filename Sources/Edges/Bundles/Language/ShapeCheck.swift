@@ -10,6 +10,7 @@ extension Findings {
         "forEach": "each", "foreach": "each", "for": "each", "tasks": "steps", "jobs": "steps", "do": "steps",
         "then": "steps", "errors": "onError", "catch": "onError", "compensate": "undo", "sleep": "wait",
         "name": "title", "label": "runner", "key": "correlationKey", "parameters": "inputs",
+        "file": "rowsOf", "rows": "rowsOf", "folder": "filesIn",
     ]
 
     /// - Parameter place: where it stands, for findings: "in 'retry'".

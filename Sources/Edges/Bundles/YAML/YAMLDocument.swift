@@ -14,7 +14,8 @@ package enum YAMLDocument {
         do {
             root = try YAMLReader.read(file, limits: .init(bytes: byteLimit, nodes: valueLimit))
         } catch {
-            throw Fault(line: error.line, message: error.message)
+            let advice = " Check the indentation. Put a value in quotes if it begins with '*' or contains ': '."
+            throw Fault(line: error.line, message: error.message + (error.isSyntax ? advice : ""))
         }
         return try json(root)
     }

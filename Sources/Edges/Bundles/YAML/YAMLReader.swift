@@ -8,6 +8,8 @@ struct YAMLFailure: Error {
     var column = 1
     var message: String
     var advice: String
+    /// Whether libyaml has refused it.
+    var isSyntax = false
 }
 
 /// Reads one YAML document from the events of libyaml, without recursion. Limits count an alias as what it stands for,
@@ -87,7 +89,8 @@ struct YAMLReader {
             advice: "Check the indentation. Put a value in single quotes if it contains ': ' or ' #', or stands "
                 + "between braces or brackets."
         )
-        if parser.error == YAML_READER_ERROR {
+        failure.isSyntax = parser.error != YAML_READER_ERROR
+        if !failure.isSyntax {
             failure.line = text.prefix(parser.problem_offset).count { $0 == UInt8(ascii: "\n") } + 1
             failure.advice = "Save the file in UTF-8, without control characters."
         }

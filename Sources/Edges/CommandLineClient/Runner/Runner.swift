@@ -69,7 +69,12 @@ struct Runner: Sendable {
                 lease: work.lease,
                 isForOwnTenants: self.connection.tenant == nil
             ),
-            settings: WorkerState.Settings(parallel: self.settings.parallel, jobLimit: nil, endsWhenIdle: false),
+            settings: WorkerState.Settings(
+                parallel: self.settings.parallel,
+                jobLimit: nil,
+                endsWhenIdle: false,
+                gathersPlaces: true
+            ),
             work: work,
             onReport: self.onReport,
             onNote: { notes.say($0) }

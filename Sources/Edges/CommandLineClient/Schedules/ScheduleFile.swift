@@ -22,7 +22,7 @@ struct ScheduleFile {
             let value = try YAMLDocument.json(bytes, byteLimit: Self.byteLimit, valueLimit: Self.valueLimit)
             sections = value.objectValue ?? JSONObject()
         } catch {
-            throw .usage("\(path), line \(error.line): \(error.message)")
+            throw .usage("\(path == "-" ? "standard input" : path), line \(error.line): \(error.message)")
         }
         guard !sections.isEmpty, sections.keys.allSatisfy(["calendars", "schedules"].contains),
             sections.members.allSatisfy({ $0.value.isObject })

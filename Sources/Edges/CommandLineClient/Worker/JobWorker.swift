@@ -43,7 +43,8 @@ struct JobWorker: Sendable {
     /// Works until the state decides to end; returns what was done. `interrupts` yields once per signal.
     func run(interrupts: AsyncStream<Int32>) async throws -> (tally: WorkerState.Tally, failure: ClientFailure?) {
         let (inputs, feed) = AsyncStream.makeStream(of: WorkerState.Input.self)
-        return try await withThrowingTaskGroup(of: Void.self) { group in
+        // Any other kind of group would hold on to every task that has ended.
+        return try await withThrowingDiscardingTaskGroup { group in
             defer { group.cancelAll() }
             group.addTask {
                 for await _ in interrupts { feed.yield(.interrupted) }

@@ -11,6 +11,9 @@ struct WorkerState: Equatable, Sendable {
         let jobLimit: Int?
         /// End when nothing is left to do.
         let endsWhenIdle: Bool
+        /// While jobs are waiting and most places are taken, wait a moment for more to become free: a poll costs the
+        /// cluster as much as a short job does.
+        var gathersPlaces = false
     }
 
     /// What happened.
@@ -94,6 +97,8 @@ struct WorkerState: Equatable, Sendable {
 
     /// How many polls in a row may fail for a worker that is to end by itself: enough for an election.
     static let onceAttemptLimit = 6
+    /// How long a free place waits for others.
+    static let gatheringTime = Duration.milliseconds(20)
 
     let settings: Settings
     private(set) var tally = Tally()
@@ -108,6 +113,11 @@ struct WorkerState: Equatable, Sendable {
     private var isDrained = false
     /// A job ended while a poll was under way; what that poll saw may be older than what the job brought about.
     private var hasEndedWhilePolling = false
+    /// How many jobs the last poll asked for.
+    private var asked = 0
+    /// It got them all, so more are probably waiting.
+    private var hasBacklog = false
+    private var isGathering = false
 
     init(settings: Settings) {
         self.settings = settings
@@ -127,6 +137,7 @@ struct WorkerState: Equatable, Sendable {
             self.isStopping = true
         case .waited:
             if self.asking == .waiting { self.asking = .idle }
+            (self.hasBacklog, self.isGathering) = (false, false)
         case .ended(let report):
             self.running -= 1
             self.isDrained = false
@@ -144,6 +155,7 @@ struct WorkerState: Equatable, Sendable {
             self.failures = 0
             actions.append(.say(.foundServer))
         }
+        self.hasBacklog = jobs.count >= self.asked
         self.isDrained = jobs.isEmpty && !self.hasEndedWhilePolling
         self.hasEndedWhilePolling = false
         for job in jobs {
@@ -217,7 +229,10 @@ struct WorkerState: Equatable, Sendable {
         guard !self.isStopping, !hasAllJobs, self.asking == .idle, self.places > 0 else { return [] }
         // Drained, but jobs are running: their end may bring new ones, and asking before that is pointless.
         if self.settings.endsWhenIdle, self.isDrained { return [] }
-        self.asking = .polling
+        if self.settings.gathersPlaces, self.hasBacklog, 2 * self.places < self.settings.parallel {
+            return exchange(&self.isGathering, with: true) ? [] : [.wait(Self.gatheringTime)]
+        }
+        (self.asking, self.asked) = (.polling, self.places)
         return [.poll(count: self.places, isLong: !self.settings.endsWhenIdle)]
     }
 }

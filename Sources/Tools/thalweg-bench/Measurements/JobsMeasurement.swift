@@ -26,7 +26,10 @@ struct JobsMeasurement {
             self.launcher.executable,
             in: self.folder,
             at: [NodePlace(), NodePlace(), NodePlace()],
-            options: ["--runner", "--runner-allow-command", "/bin/true", "--runner-allow-command", "/bin/echo"]
+            options: [
+                "--runner", "--runner-parallel", "32", "--runner-allow-command", "/bin/true", "--runner-allow-command",
+                "/bin/echo",
+            ]
         )
         defer { cluster.stop() }
         let client = try SequentialClient(cluster.leaderEndpoint())
@@ -34,7 +37,7 @@ struct JobsMeasurement {
             let loop = "{each: 'for i in 1..\(count) return i', concurrency: \(atOnce), steps: [shell: [\(command)]]}"
             return try Self.run(loop, client) / Double(count)
         }
-        _ = try each(100, atOnce: 64)
+        _ = try each(200, atOnce: 128)
 
         let times = try (0..<3).map { _ in try each(self.options.scaled(500), atOnce: 1) * 1e3 }
         let title = "Shell job, from its creation to its end, three nodes"
@@ -43,10 +46,10 @@ struct JobsMeasurement {
         report.add(overhead)
 
         let count = self.options.scaled(4_000)
-        let rates = try (0..<3).map { _ in try 1 / each(count, atOnce: 64) }
+        let rates = try (0..<3).map { _ in try 1 / each(count, atOnce: 128) }
         var rate = Measurement(id: "jobs.shell", title: "Shell jobs, three nodes", medianOf: rates, unit: .perSecond)
         rate.aim = Aim(direction: .atLeast, limit: 500)
-        rate.add("with a line of log each", try 1 / each(count, atOnce: 64, "/bin/echo, a"), .perSecond)
+        rate.add("with a line of log each", try 1 / each(count, atOnce: 128, "/bin/echo, a"), .perSecond)
         let bare = try Self.bareRate(count: count)
         rate.add("the machine starts programs", bare, .perSecond)
         rate.add("share of that", rate.value / bare, .ratio)
