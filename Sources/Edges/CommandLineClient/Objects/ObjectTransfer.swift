@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import BuiltInJobs
 import Glibc
 import JSON
 import NIOCore
@@ -21,13 +22,11 @@ struct ObjectAddress: Sendable {
         query: KeyValuePairs<String, String?> = [:],
         body: JSONFields? = nil
     ) -> APIRequest {
-        func encoded(_ text: String) -> String { text.utf8.map(APIRequest.encoded).joined() }
         let pairs = ([(key: "tenantId", value: self.tenantID)] + query).compactMap { name, value in
-            value.map { "\(name)=\(encoded($0))" }
+            value.map { "\(name)=\($0.percentEncoded)" }
         }
-        let path =
-            self.name.isEmpty
-            ? "/collections/\(encoded(self.collection))" : "/objects/\(encoded(self.collection))/\(encoded(self.name))"
+        let (collection, name) = (self.collection.percentEncoded, self.name.percentEncoded)
+        let path = name.isEmpty ? "/collections/\(collection)" : "/objects/\(collection)/\(name)"
         return APIRequest(
             method: method,
             root: APIRequest.ownRoot,

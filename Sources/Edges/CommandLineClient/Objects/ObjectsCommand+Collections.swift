@@ -1,4 +1,5 @@
 import ArgumentParser
+import BuiltInJobs
 import JSON
 
 /// What concerns a collection as a whole.
@@ -112,7 +113,7 @@ extension ObjectsCommand {
                 cells: { [$0.text("name"), $0.digits("version"), $0.member("value")?.compactText ?? ""] }
             )
             try await self.common.perform { session in
-                let path = "/collections/" + self.collection.utf8.map(APIRequest.encoded).joined()
+                let path = "/collections/" + self.collection.percentEncoded
                 var search = SearchRequest(
                     collection: path,
                     subject: "objects",

@@ -1,3 +1,4 @@
+import BuiltInJobs
 import JSON
 
 /// A search on one of the API's collections: filter, order and page.
@@ -35,7 +36,7 @@ struct SearchRequest: Equatable, Sendable {
             method: .post,
             root: self.root,
             path: "\(self.collection)/search"
-                + (self.tenantID.map { "?tenantId=" + $0.utf8.map(APIRequest.encoded).joined() } ?? ""),
+                + (self.tenantID.map { "?tenantId=" + $0.percentEncoded } ?? ""),
             body: .json(body.value),
             subject: self.subject
         )
