@@ -85,7 +85,8 @@ extension FuzzTarget {
     /// A target cannot wait for a task. This one runs on threads of its own, since all of the tasks' may be waiting here.
     private static func verifiers(of keys: [SigningKey]) -> [SigningKey.Verifier] {
         guard !keys.isEmpty else { return [] }
-        let (made, done) = (Mutex<[SigningKey.Verifier]>([]), DispatchSemaphore(value: 0))
+        let made = Mutex<[SigningKey.Verifier]>([])
+        let done = DispatchSemaphore(value: 0)
         Task(executorPreference: ThreadExecutor()) {
             for key in keys {
                 if let verifier = await key.verifier() { made.withLock { $0.append(verifier) } }
