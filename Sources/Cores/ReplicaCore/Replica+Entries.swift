@@ -174,6 +174,8 @@ extension Replica {
         case .at(let time): due = time
         case .now: due = .min
         case .nowWhereWorkRests where budget.isAnyResting: due = .min
+        // Workers may have caught up with a chain that was ahead of them.
+        case _ where isHoldingBack: due = .min
         case .nowWhereWorkRests, nil: return
         }
         switch nextDue {

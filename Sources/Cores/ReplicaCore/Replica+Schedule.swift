@@ -44,6 +44,7 @@ extension Replica {
         var hasWrapped = start == Key(0)
         var payers: Set<Payer> = []
         let isTurnOfThoseAhead = now >= nextTurnAhead
+        isHoldingBack = false
         for _ in 0..<Self.continuationPages {
             let page = try machine.continuations(state, after: continuationCursor, limit: Self.continuationPage)
             for place in page {
@@ -53,7 +54,10 @@ extension Replica {
                     try restEnd(place.payer, now: now) == nil
                 else { continue }
                 if try machine.isAhead(place, in: state) {
-                    guard isTurnOfThoseAhead else { continue }
+                    guard isTurnOfThoseAhead else {
+                        isHoldingBack = true
+                        continue
+                    }
                     nextTurnAhead = now + limits.aheadMilliseconds
                 }
                 payers.insert(place.payer)

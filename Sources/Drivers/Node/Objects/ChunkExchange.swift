@@ -86,7 +86,8 @@ struct ChunkExchange: Sendable {
 
     /// This node's copy, or else another's.
     func read(_ chunk: ChunkName) async throws -> [UInt8] {
-        if let bytes = try await store.perform({ try store.read(chunk) }) { return bytes }
+        // A large object would push the state out of the cache, and fresh pages for it cost more than the disk.
+        if let bytes = try await store.perform({ try store.read(chunk, keepsCached: false) }) { return bytes }
         let bytes = try await fetch(chunk)
         // The reader need not wait for the repair, nor fail with it.
         if holders.all.contains(base.node) { store.wantRound() }

@@ -82,7 +82,7 @@ extension FuzzTarget {
         }
     )
 
-    /// A target cannot wait for a task. This one runs on threads of its own, since all of the tasks' may be waiting here.
+    /// A target cannot wait for a task. This one has threads of its own: those of all tasks may be waiting here.
     private static func verifiers(of keys: [SigningKey]) -> [SigningKey.Verifier] {
         guard !keys.isEmpty else { return [] }
         let made = Mutex<[SigningKey.Verifier]>([])
