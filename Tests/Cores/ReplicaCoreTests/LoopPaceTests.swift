@@ -52,12 +52,12 @@ import Testing
         let harness = try self.begun()
         let first = try self.jobs(harness).count
         #expect(first > 20 && first < 60)
-        #expect(harness.replica.wakeTime == harness.time + 50)
+        #expect(harness.replica.wakeTime == harness.time + 200)
 
-        try harness.pass(milliseconds: 50)
+        try harness.pass(milliseconds: 200)
         #expect(try self.jobs(harness).count == first + 10)
 
-        for _ in 0..<20 { try harness.pass(milliseconds: 50) }
+        for _ in 0..<20 { try harness.pass(milliseconds: 200) }
         #expect(try self.jobs(harness).count == 200)
     }
 
