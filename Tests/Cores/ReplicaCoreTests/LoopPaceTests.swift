@@ -52,9 +52,11 @@ import Testing
         let harness = try self.begun()
         let first = try self.jobs(harness).count
         #expect(first > 20 && first < 60)
-        #expect(harness.replica.wakeTime == harness.time + 200)
+        let turn = harness.time + 200
+        try harness.save()
+        #expect(try self.jobs(harness).count == first && harness.replica.wakeTime == turn)
 
-        try harness.pass(milliseconds: 200)
+        try harness.step([], at: turn)
         #expect(try self.jobs(harness).count == first + 10)
 
         for _ in 0..<20 { try harness.pass(milliseconds: 200) }

@@ -25,6 +25,20 @@ import Testing
         }
     }
 
+    @Test func `a draft that goes late leaves the next one of its attempt alone`() async throws {
+        try await Workbench.with { bench async throws in
+            let (folders, attempt) = (AllowedFolders([bench.folder]), try Workbench.attempt())
+            var first: FileDraft? = try FileDraft(for: folders.locate("a"), attempt)
+            try first?.commit(overwrites: false)
+            let second = try FileDraft(for: folders.locate("b"), attempt)
+
+            first = nil
+            try second.commit(overwrites: false)
+
+            #expect(Files.names(in: bench.folder).sorted() == ["a", "b"])
+        }
+    }
+
     @Test func `text is converted, and never silently damaged`() async throws {
         try await Workbench.with { bench async throws in
             try await bench.run("file", #"{"action":"write","path":"a","content":"Müller","encoding":"ISO-8859-1"}"#)

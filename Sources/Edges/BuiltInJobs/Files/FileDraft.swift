@@ -24,7 +24,12 @@ final class FileDraft: Sendable {
         (self.target, self.place, self.attempt) = (target, place, attempt)
     }
 
-    deinit { unlinkat(place.folder.number, place.name, 0) }
+    /// Another thread may let go of it late, when the next draft of the attempt has the name.
+    deinit {
+        var own = stat()
+        guard fstat(file.number, &own) == 0, place.facts?.st_ino == own.st_ino else { return }
+        unlinkat(place.folder.number, place.name, 0)
+    }
 
     func write(_ bytes: [UInt8]) throws {
         var rest = bytes[...]
