@@ -21,7 +21,7 @@ package protocol BlobGateway: Sendable {
     /// - Parameter size: how many bytes will come, if that is known.
     func beginUpload(size: Int64?) async throws -> any BlobUpload
     /// The bytes of a chunk, checked against its name: this node's, or else another's.
-    func read(_ chunk: ChunkName) async throws -> [UInt8]
+    func read(_ chunk: ChunkName) async throws -> ChunkBuffer
     /// Sets aside the memory that the transfer of an object takes, for as long as the result lives.
     func reserveMemory(size: Int64?) throws -> any Sendable
 }
@@ -32,10 +32,12 @@ package protocol BlobUpload: Sendable {
     /// See `BlobRecord.grace`.
     var grace: Int64 { get }
 
+    /// An empty buffer with room for so many bytes, or for one chunk if that is less.
+    func makeBuffer(for count: Int) -> ChunkBuffer
     /// Returns when a quorum has every chunk on its disks.
     ///
     /// - Parameter next: gives the next chunk, or nil behind the last. What it throws is passed on.
-    func write(_ next: () async throws -> [UInt8]?) async throws -> [ChunkName]
+    func write(_ next: () async throws -> ChunkBuffer?) async throws -> [ChunkName]
     /// To be called once, when the commands that name its chunks are answered.
     ///
     /// - Parameter isCommitted: false has the nodes look for garbage at once.

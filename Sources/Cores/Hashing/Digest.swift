@@ -3,9 +3,12 @@ import COpenSSL
 /// SHA-256, by OpenSSL.
 package enum Digest {
     /// The 32 bytes of the hash.
-    package static func of(_ bytes: [UInt8]) -> [UInt8] {
+    package static func of(_ bytes: [UInt8]) -> [UInt8] { bytes.withUnsafeBytes { of(bytes: $0) } }
+
+    /// The same for bytes that are in no array.
+    package static func of(bytes: UnsafeRawBufferPointer) -> [UInt8] {
         var hash = [UInt8](repeating: 0, count: 32)
-        let isDone = EVP_Digest(bytes, bytes.count, &hash, nil, EVP_sha256(), nil) == 1
+        let isDone = EVP_Digest(bytes.baseAddress, bytes.count, &hash, nil, EVP_sha256(), nil) == 1
         precondition(isDone, "Expected OpenSSL to have SHA-256")
         return hash
     }

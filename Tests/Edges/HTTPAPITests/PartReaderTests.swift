@@ -9,9 +9,9 @@ import Testing
 
         init(_ bytes: [UInt8]) { self.rest = bytes[...] }
 
-        func fill(_ bytes: inout [UInt8], to count: Int) {
-            let piece = self.rest.prefix(count - bytes.count)
-            bytes += piece
+        func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) {
+            let piece = self.rest.prefix(count)
+            piece.withUnsafeBytes(take)
             self.rest = self.rest.dropFirst(piece.count)
         }
     }

@@ -51,7 +51,7 @@ struct ChunkBackup: Sendable {
 
     /// - Returns: nil for what is lost of an object that is deleted, so that deleting it lets backups go on.
     private static func read(_ chunk: ChunkName, of blob: BlobRecord, _ exchange: ChunkExchange) async throws
-        -> [UInt8]?
+        -> ChunkBuffer?
     {
         do {
             return try await exchange.read(chunk)
@@ -66,17 +66,17 @@ struct ChunkBackup: Sendable {
 /// Brings the chunks that a restored state names into its data folder. Blocks.
 struct ChunkRestore {
     /// Gives the sound bytes of a chunk, or nil.
-    let source: (ChunkName) throws -> [UInt8]?
+    let source: (ChunkName) throws -> ChunkBuffer?
 
     init(from backup: BackupFolder) {
         let folder = ChunkFolder(in: backup.path)
-        source = { if case .sound(let bytes) = try folder.read($0, keepsCached: false) { bytes } else { nil } }
+        source = { if case .sound(let bytes) = try folder.read($0) { bytes } else { nil } }
     }
 
     /// For a recovery: from whichever survivor has them.
     init(from exchange: ChunkExchange) {
         source = { chunk in
-            let found = Mutex<[UInt8]?>(nil)
+            let found = Mutex<ChunkBuffer?>(nil)
             let done = DispatchSemaphore(value: 0)
             Task {
                 let bytes = try? await exchange.read(chunk)

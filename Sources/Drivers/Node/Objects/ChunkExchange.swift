@@ -85,9 +85,8 @@ struct ChunkExchange: Sendable {
     }
 
     /// This node's copy, or else another's.
-    func read(_ chunk: ChunkName) async throws -> [UInt8] {
-        // A large object would push the state out of the cache, and fresh pages for it cost more than the disk.
-        if let bytes = try await store.perform({ try store.read(chunk, keepsCached: false) }) { return bytes }
+    func read(_ chunk: ChunkName) async throws -> ChunkBuffer {
+        if let bytes = try await store.perform({ try store.read(chunk) }) { return bytes }
         let bytes = try await fetch(chunk)
         // The reader need not wait for the repair, nor fail with it.
         if holders.all.contains(base.node) { store.wantRound() }
@@ -95,7 +94,7 @@ struct ChunkExchange: Sendable {
     }
 
     /// A sound copy from another node.
-    func fetch(_ chunk: ChunkName) async throws -> [UInt8] {
+    func fetch(_ chunk: ChunkName) async throws -> ChunkBuffer {
         let (holders, connected) = (holders, connected)
         var unsure = holders.all.filter { $0 != base.node && !connected.contains($0) }.map { "node \($0) is away" }
         for node in holders.sources(of: chunk, among: connected) {
@@ -112,12 +111,12 @@ struct ChunkExchange: Sendable {
     }
 
     /// - Returns: nil if the node has no sound copy.
-    private func download(_ chunk: ChunkName, from node: NodeID) async throws -> [UInt8]? {
+    private func download(_ chunk: ChunkName, from node: NodeID) async throws -> ChunkBuffer? {
         var attempt = 0
         while true {
             do {
                 let bytes = try await store.downloads.take { try await transfer(chunk, from: node) }
-                return try await store.perform { ChunkName(of: bytes) == chunk ? bytes : nil }
+                return try await store.perform { bytes?.name == chunk ? bytes : nil }
             } catch let error as TransportError where error.code == .transfer && attempt < 8 {
                 // The stream does not tell a node that is busy from one that has no such file.
                 guard try await ask(.lacking([chunk]), of: node, timeout: .seconds(5)).isEmpty else { return nil }
@@ -127,19 +126,20 @@ struct ChunkExchange: Sendable {
         }
     }
 
-    private func transfer(_ chunk: ChunkName, from node: NodeID) async throws -> [UInt8] {
+    private func transfer(_ chunk: ChunkName, from node: NodeID) async throws -> ChunkBuffer? {
         guard let transport = base.link?.files else { throw TransportError(.notSent, "the node is starting") }
-        let received = Mutex<[UInt8]>([])
+        let received = Mutex<ChunkBuffer?>(nil)
         do {
             _ = try await transport.fetch(file: chunk.description, of: Self.bulkName, from: node, offset: 0) { piece in
                 guard piece.fileSize <= ObjectLimits.chunkBytes else { throw TransportError(.invalid, "too large") }
+                // The transport sees to it that the pieces add up to no more than one size.
                 received.withLock { bytes in
-                    bytes.reserveCapacity(Int(piece.fileSize))
-                    bytes += piece.bytes
+                    if bytes == nil { bytes = ChunkMemory.buffer(for: Int(piece.fileSize)) }
+                    piece.bytes.withUnsafeBytes { bytes?.append($0) }
                 }
             }
         } catch {
-            // What has come of a file that is too large does not have the hash, so it counts as a damaged copy.
+            // A file that is too large counts as a damaged copy.
             if error.code != .invalid { throw error }
         }
         return received.withLock { $0 }

@@ -10,7 +10,7 @@ import Objects
 /// ```
 struct ChunkFolder: Sendable {
     enum Content {
-        case sound([UInt8])
+        case sound(ChunkBuffer)
         case absent
         /// It cannot be read, or is not what its name says.
         case damaged
@@ -32,8 +32,8 @@ struct ChunkFolder: Sendable {
 
     func has(_ chunk: ChunkName) -> Bool { access(file(of: chunk), F_OK) == 0 }
 
-    /// - Parameter keepsCached: false reads from the device, and leaves nothing in the system's cache.
-    func read(_ chunk: ChunkName, keepsCached: Bool = true) throws -> Content {
+    /// Reads from the device, and leaves nothing in the system's cache: a large object would push the state out of it.
+    func read(_ chunk: ChunkName) throws -> Content {
         let descriptor = open(file(of: chunk), O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             if errno == ENOENT { return .absent }
@@ -43,20 +43,43 @@ struct ChunkFolder: Sendable {
         defer { close(descriptor) }
         var facts = stat()
         guard fstat(descriptor, &facts) == 0, facts.st_size <= ObjectLimits.chunkBytes else { return .damaged }
-        if !keepsCached { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED) }
-        let size = facts.st_size
-        let bytes = [UInt8](unsafeUninitializedCapacity: size) { space, filled in
-            while filled < size, let start = space.baseAddress {
-                let count = Glibc.read(descriptor, start + filled, size - filled)
-                if count > 0 { filled += count } else if count == 0 || errno != EINTR { return }
+        let (size, bytes) = (facts.st_size, ChunkMemory.buffer(for: facts.st_size))
+        // For file systems that cannot be read directly.
+        posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
+        bytes.fill { room in
+            Self.move(size, through: descriptor, isDirect: true) { done in
+                Glibc.read(descriptor, room.baseAddress.map { $0 + done }, room.count - done)
             }
         }
-        if !keepsCached { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED) }
-        return ChunkName(of: bytes) == chunk ? .sound(bytes) : .damaged
+        posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
+        return bytes.name == chunk ? .sound(bytes) : .damaged
+    }
+
+    /// Repeats a read or a write until so many bytes are moved, or it fails.
+    ///
+    /// - Parameter isDirect: whether to bypass the system's cache, where the file system allows that.
+    /// - Returns: how many were moved.
+    private static func move(_ size: Int, through descriptor: Int32, isDirect: Bool, _ step: (_ done: Int) -> Int)
+        -> Int
+    {
+        var (done, isDirect) = (0, isDirect && fcntl(descriptor, F_SETFL, __O_DIRECT) == 0)
+        while done < size {
+            let count = step(done)
+            if count > 0 {
+                done += count
+            } else if count < 0, errno == EINVAL, isDirect {
+                // What is left is not aligned as this disk needs it.
+                guard fcntl(descriptor, F_SETFL, 0) == 0 else { break }
+                isDirect = false
+            } else if count == 0 || errno != EINTR {
+                break
+            }
+        }
+        return done
     }
 
     /// Durably, and in the place of whatever has the name. No file ever has a chunk's name before it is synced.
-    func write(_ bytes: [UInt8], as chunk: ChunkName, keepsCached: Bool = false) throws {
+    func write(_ bytes: ChunkBuffer, as chunk: ChunkName, keepsCached: Bool = false) throws {
         for folder in [incoming, shelf(of: chunk)] where access(folder, F_OK) != 0 {
             // Not the folders above: a backup's disk that is not mounted should not go unnoticed.
             for level in [path, folder] where mkdir(level, 0o750) != 0 && errno != EEXIST {
@@ -70,13 +93,14 @@ struct ChunkFolder: Sendable {
             close(descriptor)
             unlink(draft)
         }
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            guard count >= 0 || errno == EINTR else { throw Self.failure("write", draft) }
-            rest = rest.dropFirst(max(0, count))
+        let written = bytes.withBytes { all in
+            Self.move(all.count, through: descriptor, isDirect: !keepsCached) { done in
+                Glibc.write(descriptor, all.baseAddress.map { $0 + done }, all.count - done)
+            }
         }
-        guard fsync(descriptor) == 0, rename(draft, file(of: chunk)) == 0 else { throw Self.failure("write", draft) }
+        guard written == bytes.count, fsync(descriptor) == 0, rename(draft, file(of: chunk)) == 0 else {
+            throw Self.failure("write", draft)
+        }
         if !keepsCached { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED) }
         guard DataFolder.syncFolder(shelf(of: chunk)) else { throw Self.failure("sync", shelf(of: chunk)) }
     }
@@ -86,6 +110,14 @@ struct ChunkFolder: Sendable {
         for folder in [shelf(of: chunk), path, "\(path)/.."] where !DataFolder.syncFolder(folder) {
             throw Self.failure("sync", folder)
         }
+    }
+
+    /// Takes a chunk out of the system's cache.
+    func uncache(_ chunk: ChunkName) {
+        let descriptor = open(file(of: chunk), O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return }
+        posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
+        close(descriptor)
     }
 
     func remove(_ chunk: ChunkName) { unlink(file(of: chunk)) }

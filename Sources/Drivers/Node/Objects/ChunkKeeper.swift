@@ -36,6 +36,7 @@ struct ChunkKeeper: Sendable {
         while (try? await Task.sleep(for: max(rest, .seconds(1)))) != nil {
             let (now, isWanted) = (outlook, store.takeWishForRound())
             rest = .zero
+            ChunkMemory.trim()
             guard isWanted || now != seen || .now >= due else { continue }
             // After a change the state here may still be catching up, and look as if there were no objects.
             (seen, due) = (now, .now + (now == seen && !isWanted ? interval : min(interval, .seconds(10))))
@@ -138,7 +139,7 @@ struct ChunkKeeper: Sendable {
         while (try? await Task.sleep(until: next)) != nil {
             next = .now + interval
             for chunk in (try? await offload { try store.folder.names() }) ?? [] {
-                let count = try? await offload { try store.read(chunk, keepsCached: false)?.count }
+                let count = try? await offload { try store.read(chunk)?.count }
                 let seconds = Double(max(count ?? 0, 64 << 10)) / Double(Self.scannedBytesPerSecond)
                 guard (try? await Task.sleep(for: .seconds(seconds))) != nil else { return }
             }

@@ -84,8 +84,8 @@ final class ChunkStore: Sendable {
     }
 
     /// Nil unless there is a sound copy.
-    func read(_ chunk: ChunkName, keepsCached: Bool = true) throws -> [UInt8]? {
-        switch try folder.read(chunk, keepsCached: keepsCached) {
+    func read(_ chunk: ChunkName) throws -> ChunkBuffer? {
+        switch try folder.read(chunk) {
         case .sound(let bytes):
             state.withLock { _ = $0.damaged.remove(chunk) }
             return bytes
@@ -107,7 +107,7 @@ final class ChunkStore: Sendable {
     }
 
     /// - Parameter keepsCached: whether it will be read at once. Else it only pushes the state out of the cache.
-    func write(_ bytes: [UInt8], as chunk: ChunkName, keepsCached: Bool = false) throws {
+    func write(_ bytes: ChunkBuffer, as chunk: ChunkName, keepsCached: Bool = false) throws {
         try checkSpace(for: Int64(bytes.count))
         try folder.write(bytes, as: chunk, keepsCached: keepsCached)
         let shelf = chunk.description.prefix(2)

@@ -20,7 +20,7 @@ package struct NodeBlobs: BlobGateway {
         }
     }
 
-    package func read(_ chunk: ChunkName) async throws -> [UInt8] {
+    package func read(_ chunk: ChunkName) async throws -> ChunkBuffer {
         do {
             return try await exchange.read(chunk)
         } catch {
@@ -62,7 +62,9 @@ private final class NodeUpload: BlobUpload {
 
     deinit { renewal.cancel() }
 
-    func write(_ next: () async throws -> [UInt8]?) async throws -> [ChunkName] {
+    func makeBuffer(for count: Int) -> ChunkBuffer { ChunkMemory.buffer(for: count) }
+
+    func write(_ next: () async throws -> ChunkBuffer?) async throws -> [ChunkName] {
         try await withThrowingTaskGroup(of: (place: Int, name: ChunkName).self) { tasks in
             var (stored, count) = ([(place: Int, name: ChunkName)](), 0)
             while let bytes = try await next() {
@@ -75,11 +77,11 @@ private final class NodeUpload: BlobUpload {
         }
     }
 
-    private func store(_ bytes: [UInt8]) async throws -> ChunkName {
+    private func store(_ bytes: ChunkBuffer) async throws -> ChunkName {
         let (store, node, key) = (exchange.store, exchange.base.node, key)
-        let isFetched = exchange.base.link != nil
+        let isFetched = exchange.holders.all.contains { $0 != node }
         let chunk = try await store.perform {
-            let chunk = ChunkName(of: bytes)
+            let chunk = bytes.name
             store.pins.withLock { $0.pin(chunk, for: key) }
             if try !store.confirm(chunk) { try store.write(bytes, as: chunk, keepsCached: isFetched) }
             return chunk
@@ -88,7 +90,12 @@ private final class NodeUpload: BlobUpload {
         let others = holders.all.filter { $0 != node }
         let (answers, collector) = AsyncStream.makeStream(of: (NodeID, BlobFailure?).self)
         progress.withLock { $0.open += others.count }
-        for other in others { Task.detached { collector.yield((other, await self.offer(chunk, to: other))) } }
+        Task.detached {
+            await withDiscardingTaskGroup { offers in
+                for other in others { offers.addTask { collector.yield((other, await self.offer(chunk, to: other))) } }
+            }
+            if isFetched { try? await store.perform { store.folder.uncache(chunk) } }
+        }
 
         var (having, failures) = (Set([node]), [(node: NodeID, failure: BlobFailure)]())
         var pending = answers.prefix(others.count).makeAsyncIterator()

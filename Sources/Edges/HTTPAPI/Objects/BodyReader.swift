@@ -3,8 +3,15 @@ import NIOCore
 
 /// Bytes that are read once, from the first to the last.
 protocol ByteSource: AnyObject {
+    /// Hands over so many bytes, piece by piece; fewer only at the end.
+    func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws
+}
+
+extension ByteSource {
     /// Appends until there are so many; fewer only at the end.
-    func fill(_ bytes: inout [UInt8], to count: Int) async throws
+    func fill(_ bytes: inout [UInt8], to count: Int) async throws {
+        try await self.read(count - bytes.count) { bytes.append(contentsOf: $0.assumingMemoryBound(to: UInt8.self)) }
+    }
 }
 
 /// The body of a request to a route with `BodyUse.stream`, whether it was collected or is still coming.
@@ -17,14 +24,15 @@ final class BodyReader: ByteSource {
         self.pieces = request.pipe == nil ? [ByteBuffer(bytes: request.body)] : []
     }
 
-    func fill(_ bytes: inout [UInt8], to count: Int) async throws {
-        while bytes.count < count {
+    func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
+        var wanted = count
+        while wanted > 0 {
             if self.pieces.isEmpty { self.pieces = try await self.pipe?.next()[...] ?? [] }
             guard !self.pieces.isEmpty else { return }
             let first = self.pieces.startIndex
-            self.pieces[first].readWithUnsafeReadableBytes { piece in
-                let taken = UnsafeRawBufferPointer(rebasing: piece.prefix(count - bytes.count))
-                bytes.append(contentsOf: taken.assumingMemoryBound(to: UInt8.self))
+            wanted -= self.pieces[first].readWithUnsafeReadableBytes { [wanted] piece in
+                let taken = UnsafeRawBufferPointer(rebasing: piece.prefix(wanted))
+                take(taken)
                 return taken.count
             }
             if self.pieces[first].readableBytes == 0 { self.pieces.removeFirst() }
@@ -81,8 +89,9 @@ final class PartReader: ByteSource {
         return head
     }
 
-    func fill(_ bytes: inout [UInt8], to count: Int) async throws {
-        while bytes.count < count, !self.isAtDelimiter {
+    func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
+        var wanted = count
+        while wanted > 0, !self.isAtDelimiter {
             try await self.load(self.delimiter.count)
             let found = self.find(self.delimiter)
             // The end of the window may be the beginning of a delimiter.
@@ -90,8 +99,9 @@ final class PartReader: ByteSource {
             guard found != nil || end > self.position else {
                 throw Problem.invalid("Expected the multipart boundary behind a part, but got the end of the body")
             }
-            let taken = min(end - self.position, count - bytes.count)
-            bytes += self.window[self.position..<self.position + taken]
+            let taken = min(end - self.position, wanted)
+            self.window[self.position..<self.position + taken].withUnsafeBytes(take)
+            wanted -= taken
             self.position += taken
             self.isAtDelimiter = self.position == found
         }

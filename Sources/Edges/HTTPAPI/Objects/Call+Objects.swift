@@ -24,7 +24,7 @@ struct FoundObject: Sendable {
 /// What the routes for objects and those for documents share.
 extension Call {
     /// A client has 75 s to take one.
-    private static let pieceBytes = 512 << 10
+    private static let pieceBytes = 256 << 10
 
     var blobs: any BlobGateway {
         get throws(Problem) {
@@ -137,17 +137,20 @@ extension Call {
         let first = try await Problem.ofBlobs { try await blobs.read(chunks[places.lowerBound]) }
         return Download(byteCount: Int64(range.count)) { write in
             defer { withExtendedLifetime(reservations) {} }
-            // Two are read and checked while one is sent.
-            var (ahead, bytes) = ([Task<[UInt8], any Error>](), first)
+            // Three are read and checked while one is sent.
+            var (ahead, bytes, piece) = ([Task<ChunkBuffer, any Error>](), first, ByteBuffer())
             defer { for task in ahead { task.cancel() } }
             for place in places {
-                while ahead.count < 2, case let next = place + ahead.count + 1, places.contains(next) {
+                while ahead.count < 3, case let next = place + ahead.count + 1, places.contains(next) {
                     ahead.append(Task.detached { try await blobs.read(chunks[next]) })
                 }
                 let start = Int64(place) * size
                 let end = Int(min(range.upperBound - start, Int64(bytes.count)))
                 for offset in stride(from: Int(max(range.lowerBound - start, 0)), to: end, by: Self.pieceBytes) {
-                    try await write(ByteBuffer(bytes: bytes[offset..<min(offset + Self.pieceBytes, end)]))
+                    let part = offset..<min(offset + Self.pieceBytes, end)
+                    piece.clear()
+                    bytes.withBytes { _ = piece.writeBytes(UnsafeRawBufferPointer(rebasing: $0[part])) }
+                    try await write(piece)
                 }
                 if !ahead.isEmpty { bytes = try await ahead.removeFirst().value }
             }

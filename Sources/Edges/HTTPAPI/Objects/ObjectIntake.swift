@@ -78,12 +78,12 @@ final class ObjectIntake {
         var (rest, size) = (beginning, Int64(0))
         let chunks = try await Problem.ofBlobs {
             try await upload.write {
-                var chunk = exchange(&rest, with: [])
-                chunk.reserveCapacity(Int(min(announced ?? .max, Int64(ObjectLimits.chunkBytes))))
-                try await source.fill(&chunk, to: ObjectLimits.chunkBytes)
+                let chunk = upload.makeBuffer(for: max(Int(announced ?? .max), rest.count))
+                exchange(&rest, with: []).withUnsafeBytes(chunk.append)
+                try await source.read(chunk.room, into: chunk.append)
                 size += Int64(chunk.count)
-                guard size <= ObjectLimits.objectBytes else { throw Self.tooLarge }
-                return chunk.isEmpty ? nil : chunk
+                guard size <= min(announced ?? .max, ObjectLimits.objectBytes) else { throw Self.tooLarge }
+                return chunk.count == 0 ? nil : chunk
             }
         }
         (command.draft.size, command.draft.contentHash) = (size, ChunkName.contentHash(of: chunks))

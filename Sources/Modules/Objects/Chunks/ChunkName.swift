@@ -7,6 +7,7 @@ package struct ChunkName: Hashable, Comparable, Sendable, CustomStringConvertibl
     package let description: String
 
     package init(of bytes: [UInt8]) { description = Digest.hexadecimal(Digest.of(bytes)) }
+    package init(ofBytes bytes: UnsafeRawBufferPointer) { description = Digest.hexadecimal(Digest.of(bytes: bytes)) }
 
     /// Nil for any other text.
     package init?(_ text: String) {
