@@ -101,7 +101,13 @@ extension ModelBuilder {
         if element.kind.isActivity { self.readQuantities(of: &context) }
         context.element.isForCompensation = self.flag("isForCompensation", of: node, default: false)
         if row.kind != .userTask, let form = context.extensions[.formDefinition] {
-            self.reportUnsupported("a form of", at: form)
+            // A start form that is kept elsewhere is for whoever reads the model; the engine has nothing to do for it.
+            let given = ["externalReference", "formId", "formKey"].filter {
+                self.tree.attribute($0, of: form)?.isEmpty == false
+            }
+            if row.kind != .startEvent || given != ["externalReference"] {
+                self.reportUnsupported("a form of", at: form)
+            }
         }
         self.readMappings(of: &context)
         row.read(&self, &context)

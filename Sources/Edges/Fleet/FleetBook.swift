@@ -44,7 +44,8 @@ package final class FleetBook: Sendable {
     package func add(_ member: FleetMember) async throws {
         for address in member.addresses { try check(address) }
         let reply = try await send(RelayedRequest(line: "GET /thalweg/v1/about"), to: member)
-        let about = try? JSONParser.parse(await reply.body())
+        // What is that long is no description of a cluster.
+        let about = try? JSONParser.parse(await reply.body { _ in throw CancellationError() })
         guard reply.status == 200, about?.objectValue?["clusterId"] != nil else {
             throw FleetFailure.unreachable(
                 "Expected a Thalweg node at this address, but got another answer (\(reply.status)); check the port"

@@ -49,14 +49,24 @@ package struct RelayedReply: Sendable {
         String((response.headers.first(name: "Content-Type") ?? "").lowercased().prefix { $0 != ";" })
     }
 
-    /// - Throws: `FleetFailure.unreachable`.
-    package func body() async throws -> [UInt8] {
-        do {
-            return Array(try await response.body.collect(upTo: Self.bodyLimit).readableBytesView)
-        } catch {
-            throw FleetFailure.unreachable(
-                "Expected a whole answer of at most 32 MiB from the other cluster; try again"
-            )
+    /// Reads the body to its end.
+    ///
+    /// - Parameter spill: takes what has come, whenever that is a mebibyte or more.
+    /// - Returns: the rest.
+    /// - Throws: `FleetFailure.unreachable`, and what `spill` throws.
+    package func body(spilling spill: ([UInt8]) async throws -> Void) async throws -> [UInt8] {
+        let failure = FleetFailure.unreachable(
+            "Expected a whole answer of at most \(Self.bodyLimit >> 20) MiB from the other cluster; try again"
+        )
+        var (pieces, rest, count) = (response.body.makeAsyncIterator(), [UInt8](), 0)
+        while true {
+            let piece: ByteBuffer?
+            do { piece = try await pieces.next() } catch { throw failure }
+            guard let piece else { return rest }
+            count += piece.readableBytes
+            guard count <= Self.bodyLimit else { throw failure }
+            rest += piece.readableBytesView
+            if rest.count >= Self.lineLimit { try await spill(exchange(&rest, with: [])) }
         }
     }
 

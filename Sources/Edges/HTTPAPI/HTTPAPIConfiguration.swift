@@ -6,8 +6,8 @@ package struct HTTPAPIConfiguration: Sendable {
     package struct Limits: Hashable, Sendable {
         /// Size of a JSON body in bytes; a larger one is answered with 413.
         package var jsonBodyBytes = 4 << 20
-        /// Size of a deployment's body in bytes.
-        package var multipartBodyBytes = 32 << 20
+        /// Size of a deployment's body in bytes. Its files go into one entry of the log, so more would be of no use.
+        package var multipartBodyBytes = 4 << 20
         /// Arrays and objects that may be open at once in a JSON body.
         package var jsonDepth = 128
         /// Size of all header fields of a request in bytes.

@@ -36,6 +36,16 @@ import Testing
         #expect(try TestModels.parse(body).index(of: "a") != nil)
     }
 
+    @Test func `a start event may have a form that is kept elsewhere, but no linked one`() throws {
+        func parse(_ attribute: String) throws {
+            let start = TestModels.extended("startEvent", "id=\"s\"", "<zeebe:formDefinition \(attribute)=\"f\"/>")
+            _ = try BPMNParser.parse(Array(TestModels.process(start).utf8), resourceName: "test.bpmn")
+        }
+
+        try parse("externalReference")
+        #expect(throws: BPMNError.self) { try parse("formId") }
+    }
+
     @Test func `pools, lanes, data and processes that are not executable have no meaning`() throws {
         let bytes = try TestModels.bytes("good/collaboration.bpmn")
 

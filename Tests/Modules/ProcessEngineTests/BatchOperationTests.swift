@@ -132,6 +132,22 @@ import Testing
         }
     }
 
+    @Test func `what was suspended or resumed with its caller does not fail as an item`() throws {
+        try scenario("call") { engine in
+            let caller = try engine.start("call")
+            let both = try engine.state.rows(ProcessInstanceRecord.self).scan(limit: 9).map(\.key)
+            #expect(both.count == 2 && both.first == caller)
+
+            for kind in [BatchOperationKind.suspend, .resume] {
+                let key = try engine.begin(.init(kind, suspension: .init(includesCalled: true)), on: both)
+                try engine.runBatches()
+
+                #expect(try engine.state.batchOperation(key)?.completedCount == 2)
+                #expect(try (engine.state.processInstance(both[1])?.suspendedAt != nil) == (kind == .suspend))
+            }
+        }
+    }
+
     @Test func `instances are migrated, suspended and resumed`() throws {
         try scenario("two-tasks") { engine in
             let instances = try (0..<3).map { _ in try engine.start("two-tasks") }

@@ -98,6 +98,60 @@ import Testing
         }
     }
 
+    @Test func `a batch operation suspends instances with what they called`() async throws {
+        try await TestServer.with { server in
+            try await server.start()
+            try await server.deploy("\(Self.models)/call.bpmn")
+            _ = try await server.create("call")
+
+            let filter = #"{"filter":{"processDefinitionId":"call"}}"#
+            try await server.call(.post("/v2/process-instances/suspension?includeCalled=true", filter))
+
+            _ = try await eventually("two suspended instances") {
+                try await server.search("process-instances", #"{"state":"SUSPENDED"}"#).count == 2 ? true : nil
+            }
+        }
+    }
+
+    @Test func `an operator finds, reads, moves and migrates an instance, and deletes its old version`() async throws {
+        try await TestServer.with { server in
+            try await server.start()
+            func run(_ arguments: String...) async throws -> String {
+                let result = try await server.client(arguments)
+                #expect(result.isSuccess, "\(arguments): \(result)")
+                return result.output
+            }
+            func deploy(_ path: String) async throws -> String {
+                let deployed = try #require(try await server.deploy(path)["deployments"].arrayValue?.first)
+                return deployed["processDefinition"].text("processDefinitionKey")
+            }
+            let (model, copy) = ("\(Self.models)/two-tasks.bpmn", "\(server.folder)/two-tasks.bpmn")
+            try (String(contentsOfFile: model, encoding: .utf8) + " ").write(
+                toFile: copy,
+                atomically: false,
+                encoding: .utf8
+            )
+            let old = try await deploy(model)
+            let key = try await server.create("two-tasks", variables: #"{"order":31}"#)
+            let new = try await deploy(copy)
+
+            #expect(try await run("instances", "--variable", "order=31").contains(key))
+            #expect(try await !run("instances", "--variable", "order=32").contains(key))
+            // The oldest job stays open while a younger one comes and goes.
+            _ = try await run("modify", key, "--activate", "second")
+            _ = try await server.complete(try await server.activateOne("two"))
+            let shown = try await run("instance", key, "--limit", "1")
+            #expect(shown.contains("job one, no worker has it") && shown.contains("→ end"))
+
+            _ = try await run("migrate", key, "--to", new, "--map", "first")
+            #expect(try await run("processes", "show", "two-tasks").contains(old))
+            _ = try await run("processes", "delete", old)
+            #expect(try await run("processes").contains("two-tasks"))
+            _ = try await run("cancel", key)
+            #expect(try await run("instance", key, "--watch").contains("TERMINATED"))
+        }
+    }
+
     @Test func `a refused deployment shows every fault on a line of its own`() async throws {
         try await TestServer.with { server in
             try await server.start()

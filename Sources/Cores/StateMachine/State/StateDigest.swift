@@ -10,7 +10,7 @@ package struct StateDigest: Hashable, Sendable {
     package var low: UInt64
 
     /// What this program computes.
-    package static let currentVersion: UInt8 = 6
+    package static let currentVersion: UInt8 = 7
     /// Bytes of the stored form.
     package static let byteCount = 17
 

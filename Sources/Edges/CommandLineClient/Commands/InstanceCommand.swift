@@ -27,7 +27,7 @@ struct InstanceCommand: AsyncParsableCommand {
     @Argument(help: "Key of the process instance.", transform: KeyArgument.argument)
     var key: KeyArgument
 
-    @Option(help: "Show at most this many of each kind.")
+    @Option(help: "Show this many of each kind, and as many more that are still open.")
     var limit: Int = 200
 
     @Flag(name: .customLong("watch"), help: "Show it again when something has changed, until it ends.")
@@ -66,64 +66,81 @@ struct InstanceCommand: AsyncParsableCommand {
         let connection = session.connection
         let key = self.key.text
         let instance = try await connection.send(.processInstance(key))
-        let elements = try await self.page(connection, .elementInstances(processInstanceKey: key))
+        func elements(in scope: String?) async throws -> SearchPage {
+            var search = SearchRequest.elementInstances(processInstanceKey: key, scopeKey: scope)
+            search.isDescending = true
+            var page = try await self.latest(connection, search, andAllWith: ("state", .string("ACTIVE")))
+            page.items.reverse()
+            return page
+        }
+        let all = try await elements(in: nil)
         var parents: [String: String] = [:]
-        let scopes = elements.items
+        let scopes = all.items
             .filter { ElementTree.scopeTypes.contains($0.text("type")) }
             .map { $0.text("elementInstanceKey") }
         for scope in scopes.prefix(Self.scopesLimit) {
-            let content = try await self.page(connection, .elementInstances(processInstanceKey: key, scopeKey: scope))
-            for item in content.items { parents[item.text("elementInstanceKey")] = scope }
+            for item in try await elements(in: scope).items { parents[item.text("elementInstanceKey")] = scope }
         }
         return InstanceDetails(
             instance: instance,
-            elements: elements,
+            elements: all,
             parents: parents,
             variables: try await self.page(connection, .variables(processInstanceKey: key)),
-            incidents: try await self.page(
+            incidents: try await self.latest(
                 connection,
-                .incidents(processID: nil, processInstanceKey: key, state: nil)
+                .incidents(processID: nil, processInstanceKey: key, state: nil),
+                andAllWith: ("state", .string("ACTIVE"))
             ),
-            jobs: try await self.page(connection, .jobs(type: nil, state: nil, processInstanceKey: key)),
-            userTasks: try await self.page(
+            jobs: try await self.latest(
                 connection,
-                .userTasks(assignee: nil, state: nil, processInstanceKey: key)
+                .jobs(type: nil, state: nil, processInstanceKey: key),
+                andAllWith: ("endTime", Self.absent)
+            ),
+            userTasks: try await self.latest(
+                connection,
+                .userTasks(assignee: nil, state: nil, processInstanceKey: key),
+                andAllWith: ("state", .string("CREATED"))
             ),
             waits: instance.text("endDate").isEmpty ? try await self.waits(connection) : InstanceWaits()
         )
     }
 
     private func waits(_ connection: ServerConnection) async throws -> InstanceWaits {
-        func items(_ collection: String, _ field: String = "processInstanceKey") async throws -> [JSONValue] {
+        func search(_ collection: String, by field: String = "processInstanceKey") -> SearchRequest {
             var search = SearchRequest(collection: collection, subject: "what process instance \(self.key) waits for")
             search.filter[field] = .string(self.key.text)
+            return search
+        }
+        func items(_ collection: String, root: String = APIRequest.standardRoot) async throws -> [JSONValue] {
+            var search = search(collection)
+            search.root = root
             return try await self.page(connection, search).items
         }
-        func ownItems(_ collection: String) async throws -> [JSONValue] {
-            let request = APIRequest(
-                method: .post,
-                root: APIRequest.ownRoot,
-                path: "/\(collection)/search",
-                body: .json(Self.filter(self.key)),
-                subject: "what process instance \(self.key) waits for"
-            )
-            return try SearchPage(try await connection.send(request)).items
-        }
+        let calls = search("/process-instances", by: "parentProcessInstanceKey")
         return InstanceWaits(
             messages: try await items("/message-subscriptions"),
             signals: try await items("/signal-subscriptions"),
-            timers: try await ownItems("timers"),
-            conditions: try await ownItems("condition-subscriptions"),
-            calls: try await items("/process-instances", "parentProcessInstanceKey")
+            timers: try await items("/timers", root: APIRequest.ownRoot),
+            conditions: try await items("/condition-subscriptions", root: APIRequest.ownRoot),
+            calls: try await self.latest(connection, calls, andAllWith: ("endDate", Self.absent)).items
         )
     }
 
-    private static func filter(_ key: KeyArgument) -> JSONValue {
-        var filter = JSONFields()
-        filter["processInstanceKey"] = .string(key.text)
-        var body = JSONFields()
-        body["filter"] = filter.value
-        return body.value
+    /// As a filter: the field has no value.
+    private static let absent = JSONValue(members: ["$exists": .bool(false)])
+
+    /// The first page of a search, and behind it what is still open: a long instance must not hide what it waits for.
+    private func latest(
+        _ connection: ServerConnection,
+        _ search: SearchRequest,
+        andAllWith open: (field: String, value: JSONValue)
+    ) async throws -> SearchPage {
+        var (page, search) = (try await self.page(connection, search), search)
+        guard page.totalItems > page.items.count else { return page }
+        search.filter[open.field] = open.value
+        let shown = Set(page.items.map { $0.serialized() })
+        page.items += try await self.page(connection, search).items.filter { !shown.contains($0.serialized()) }
+        return page
     }
 
     private func page(_ connection: ServerConnection, _ search: SearchRequest) async throws -> SearchPage {

@@ -45,7 +45,7 @@ struct SearchRequest: Equatable, Sendable {
 
 /// One page of a search's answer.
 struct SearchPage: Equatable, Sendable {
-    let items: [JSONValue]
+    var items: [JSONValue]
     /// How many items match in all, as far as the server counted.
     let totalItems: Int
     /// True when the server stopped counting.

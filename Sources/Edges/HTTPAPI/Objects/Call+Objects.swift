@@ -76,7 +76,7 @@ extension Call {
             sort: [SearchSort(field: view.position("version"), isDescending: true)],
             limit: 1
         )
-        guard let row = try await self.seeingAll.queries({ try await $0.search(request, consistency: $1) }).rows.first
+        guard let row = try await self.seeingAll.page(request).rows.first
         else {
             let what = version.map { "version \($0) of" } ?? (contentHash == nil ? "an object" : "that content in")
             throw Problem.notFound("Expected \(what) \(name.quoted), but there is none")

@@ -57,8 +57,7 @@ struct ObjectQuery {
             schema: schema,
             within: .all(filters)
         )
-        let page = try await call.seeingAll.queries { try await $0.search(request, consistency: $1) }
-        return try call.response(page, to: request, schema)
+        return try await call.seeingAll.answer(request, schema)
     }
 
     private func column(of path: String) throws(Problem) -> String {

@@ -224,7 +224,7 @@ enum ObjectRoutes {
         try call.authorize(.readObject, on: name, tenantID: tenantID)
         let filter = SearchFilter.all([view.equals("tenantId", .text(tenantID)), view.equals("name", .text(name))])
         let request = SearchRequest(view: view, filter: filter, limit: 1)
-        guard let row = try await call.queries({ try await $0.search(request, consistency: $1) }).rows.first else {
+        guard let row = try await call.page(request).rows.first else {
             throw Problem.notFound("Expected a collection '\(name)', but there is none")
         }
         return row

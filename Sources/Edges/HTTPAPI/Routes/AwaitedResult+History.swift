@@ -3,8 +3,6 @@ import ProcessEngine
 
 /// Results of instances that ended while their creation was repeated: the engine knows them no more, searches do.
 extension Call {
-    private static let variableLimit = 10_000
-
     /// What an awaited creation comes to, with the result looked up where the engine has it no more.
     ///
     /// - Throws: `Problem`; 504 with the instance's key if its end cannot be told.
@@ -20,12 +18,12 @@ extension Call {
                 Command.CreateInstance.name
             )
         }
-        guard state == "COMPLETED", let variables = try? await self.variables(of: key),
+        let names = command.awaitedResult?.fetchVariables ?? []
+        guard state == "COMPLETED", let variables = try? await self.variables(of: key, only: names),
             case .integer(let definition) = row.values[view.position("processDefinitionKey")],
             case .text(let processID) = row.values[view.position("processDefinitionId")],
             case .integer(let version) = row.values[view.position("processDefinitionVersion")]
         else { throw Self.deadlineExceeded("it cannot be read now", key) }
-        let names = Set((command.awaitedResult?.fetchVariables ?? []).map { Array($0.utf8) })
         return .instanceCreated(
             .init(
                 processInstanceKey: key,
@@ -35,28 +33,23 @@ extension Call {
                 tenantID: command.tenantID,
                 tags: command.tags,
                 businessID: command.businessID,
-                variables: VariableDocument(variables.filter { names.isEmpty || names.contains(Array($0.name.utf8)) })
+                variables: VariableDocument(variables)
             )
         )
     }
 
-    /// Variables of the process scope, by name.
-    private func variables(of instance: Key) async throws -> [VariableDocument.Entry] {
-        let view = View.variable
+    /// Variables of the process scope, by name; all of them if none is named.
+    private func variables(of instance: Key, only names: [String]) async throws -> [VariableDocument.Entry] {
+        let (view, wanted) = (View.variable, Set(names.map { Array($0.utf8) }))
         let (name, value) = (view.position("name"), view.position("value"))
-        let request = SearchRequest(
-            view: view,
-            filter: .all([
-                .compare(field: view.position("processInstanceKey"), .equal, values: [.key(instance)]),
-                .compare(field: view.position("scopeKey"), .equal, values: [.key(instance)]),
-            ]),
-            sort: [SearchSort(field: name, isDescending: false)],
-            limit: Self.variableLimit
-        )
-        let page = try await self.queries { try await $0.search(request, consistency: $1) }
-        return page.rows.compactMap { row in
-            guard case .text(let name) = row.values[name], case .text(let value) = row.values[value] else { return nil }
-            return VariableDocument.Entry(name: name, value: Array(value.utf8))
+        let filter = SearchFilter.all(["processInstanceKey", "scopeKey"].map { view.equals($0, .key(instance)) })
+        var entries: [VariableDocument.Entry] = []
+        try await self.forEachRow(of: view, filter) { row in
+            guard case .text(let name) = row.values[name], case .text(let value) = row.values[value],
+                wanted.isEmpty || wanted.contains(Array(name.utf8))
+            else { return }
+            entries.append(VariableDocument.Entry(name: name, value: Array(value.utf8)))
         }
+        return entries.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     }
 }

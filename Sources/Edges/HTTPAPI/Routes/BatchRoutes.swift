@@ -15,8 +15,9 @@ enum BatchRoutes {
         Route(.POST, "/v2/process-instances/cancellation", query: dryRun) { call in
             try await begin(call, .init(.cancel), selection(call.filteredBody(), rootsOnly: true))
         },
-        Route(.POST, "/v2/process-instances/suspension", query: dryRun) { call in
-            try await begin(call, .init(.suspend), selection(call.filteredBody(), states: ["ACTIVE"]))
+        Route(.POST, "/v2/process-instances/suspension", query: dryRun + SuspensionOptions.parameters) { call in
+            let operation = Command.CreateBatchOperation(.suspend, suspension: try SuspensionOptions(call))
+            return try await begin(call, operation, selection(call.filteredBody(), states: ["ACTIVE"]))
         },
         Route(.POST, "/v2/process-instances/resumption", query: dryRun) { call in
             try await begin(call, .init(.resume), selection(call.filteredBody(), states: ["SUSPENDED"]))
@@ -258,7 +259,7 @@ enum BatchRoutes {
         _ call: Call,
         _ search: SearchRequest
     ) async throws -> (items: [BatchItem], found: SearchPage) {
-        let page = try await call.queries { try await $0.search(search, consistency: $1) }
+        let page = try await call.page(search)
         let instance = search.view.position("processInstanceKey")
         let root = search.view.position("rootProcessInstanceKey")
         let items = page.rows.map { row in

@@ -107,7 +107,13 @@ enum FleetRoutes {
         }
         guard reply.status != 204 else { return .done() }
         let mediaType = Self.mediaTypes.first { $0 == reply.mediaType } ?? "text/plain; charset=utf-8"
-        var response = Response.bytes(try await reply.body(), contentType: mediaType)
+        var body = call.spooledBody()
+        let rest = try await reply.body { try await body.add($0, inFront: false) }
+        guard body.isEmpty else {
+            if !rest.isEmpty { try await body.add(rest, inFront: false) }
+            return Response(status: reply.status, contentType: mediaType, spooled: body)
+        }
+        var response = Response.bytes(rest, contentType: mediaType)
         response.status = reply.status
         return response
     }

@@ -6,12 +6,16 @@ enum InstanceChangeRoutes {
     /// Instructions of one kind in one request.
     private static let instructionLimit = 1_000
     private static let mappingLimit = 10_000
-    private static let suspensionOptions = ["includeCalled", "keepSignals"]
 
     static let routes = [
         Route(.POST, "/v2/process-instances/{processInstanceKey}/modification", query: ["dryRun"], modify),
         Route(.POST, "/v2/process-instances/{processInstanceKey}/migration", query: ["dryRun"], migrate),
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/suspension", query: suspensionOptions, suspend),
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/suspension",
+            query: SuspensionOptions.parameters,
+            suspend
+        ),
         Route(.POST, "/v2/process-instances/{processInstanceKey}/business-id-assignment", assignBusinessID),
         Route(.POST, "/v2/process-instances/{processInstanceKey}/resumption") {
             try await perform($0) { .resumeInstance($0) }
@@ -20,10 +24,9 @@ enum InstanceChangeRoutes {
 
     @Sendable
     private static func suspend(_ call: Call) async throws -> Response {
-        let includesCalled = try call.flag("includeCalled", default: false)
-        let keepsSignals = try call.flag("keepSignals", default: false)
+        let options = try SuspensionOptions(call)
         return try await Self.perform(call) {
-            .suspendInstance($0, includesCalled: includesCalled, keepsSignals: keepsSignals)
+            .suspendInstance($0, includesCalled: options.includesCalled, keepsSignals: options.keepsSignals)
         }
     }
 
@@ -179,5 +182,17 @@ enum InstanceChangeRoutes {
             return try await call.rehearse(.init(key, migration))
         }
         return try await call.perform(.migrateInstance(key, to: definition, instructions))
+    }
+}
+
+extension SuspensionOptions {
+    /// Their names in a query.
+    static let parameters = ["includeCalled", "keepSignals"]
+
+    init(_ call: Call) throws {
+        self.init(
+            includesCalled: try call.flag("includeCalled", default: false),
+            keepsSignals: try call.flag("keepSignals", default: false)
+        )
     }
 }

@@ -46,7 +46,7 @@ enum ResourceRoutes {
             .compare(field: view.position("state"), .in, values: [.text("ACTIVE"), .text("SUSPENDED")]),
         ])
         let request = SearchRequest(view: view, filter: filter, limit: 1)
-        let page = try await call.seeingAll.queries { try await $0.search(request, consistency: $1) }
+        let page = try await call.seeingAll.page(request)
         guard case .integer(let instance)? = page.rows.first?.values[0] else { return }
         throw Call.rejected(.running(Key(instance), of: definition), Command.DeleteResource.name)
     }

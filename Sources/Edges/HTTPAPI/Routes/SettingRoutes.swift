@@ -168,7 +168,7 @@ enum SettingRoutes {
         -> Response
     {
         let request = SearchRequest(view: view, filter: .all(filters), limit: 1)
-        guard let row = try await call.queries({ try await $0.search(request, consistency: $1) }).rows.first else {
+        guard let row = try await call.page(request).rows.first else {
             throw Problem.notFound("Expected a \(view.noun) \(Problem.quoted(name)), but found none")
         }
         return try Response.item(row, view).answering(call)

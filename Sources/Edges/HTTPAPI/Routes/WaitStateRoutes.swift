@@ -13,6 +13,8 @@ enum WaitStateRoutes {
 
     /// Element instances whose wait states are looked for together.
     private static let pageSize = 1_000
+    /// The same in bytes of their rows, for a search. Those of their wait states come on top.
+    private static let partBytes = 256 << 10
 
     /// One kind of wait state, and the rows that say it.
     private struct Kind {
@@ -80,19 +82,12 @@ enum WaitStateRoutes {
         var within = SearchFilter.compare(field: state, .equal, values: [.text("ACTIVE")])
         if words != all { within = .all([within, .any(kinds.map { .related($0.view, .all($0.isOpen)) })]) }
         let request = try SearchTranslator.request(body, schema: .waitState, within: within)
-        let page = try await call.queries { try await $0.search(request, consistency: $1) }
-        let states = try await Self.waitStates(kinds, of: page.rows, call)
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for element in page.rows {
-            for state in states[element.values[0]] ?? [] { Self.write(state, of: element, to: &writer) }
+        return try await call.answer(request, partBytes: Self.partBytes) { elements, writer in
+            let states = try await Self.waitStates(kinds, of: elements, call)
+            for element in elements {
+                for state in states[element.values[0]] ?? [] { Self.write(state, of: element, to: &writer) }
+            }
         }
-        writer.endArray()
-        writer.page(page, of: request)
-        writer.endObject()
-        return try .json(writer).answering(call)
     }
 
     /// How many instances of each element wait for something.
@@ -105,11 +100,8 @@ enum WaitStateRoutes {
             .compare(field: view.position("processInstanceKey"), .equal, values: [.key(key)]),
             .compare(field: view.position("state"), .equal, values: [.text("ACTIVE")]),
         ])
-        var elements: [ViewRow] = []
-        try await call.forEachRow(of: view, filter) { elements.append($0) }
         var counts: [(elementID: ViewValue, count: Int)] = []
-        for start in stride(from: 0, to: elements.count, by: Self.pageSize) {
-            let page = Array(elements[start..<min(start + Self.pageSize, elements.count)])
+        try await call.forEachPage(of: view, filter, pageSize: Self.pageSize) { page in
             let states = try await Self.waitStates(Self.kinds, of: page, call)
             for element in page where states[element.values[0]] != nil {
                 let id = element.values[view.position("elementId")]

@@ -33,32 +33,64 @@ extension Call {
     ) async throws -> Response {
         let schema = schema ?? SearchSchema.of(view)
         let form = view == .variable || view == .clusterVariable ? try self.variableForm() : .other
-        var request = try SearchTranslator.request(self.jsonBody(), schema: schema, within: within)
-        request.byteLimit = PartedPage.partBytes
-        let page = try await self.page(request)
-        guard page.isCutShort else { return try self.response(page, to: request, schema, form) }
-        return try await self.response(inPartsFrom: page, to: request, schema, form)
+        let request = try SearchTranslator.request(self.jsonBody(), schema: schema, within: within)
+        return try await self.answer(request, schema, form)
     }
 
-    private func page(_ request: SearchRequest) async throws -> SearchPage {
+    /// Runs a search, and answers with its rows.
+    func answer(_ request: SearchRequest, _ schema: SearchSchema, _ form: RowWriter.Form = .other) async throws
+        -> Response
+    {
+        try await self.answer(request) { rows, writer in
+            for row in rows { RowWriter.write(row, schema, form, to: &writer) }
+        }
+    }
+
+    /// Writes the items that some rows of a page stand for.
+    typealias ItemWriter = (_ rows: [ViewRow], _ writer: inout JSONWriter) async throws -> Void
+
+    /// Runs a search, of which only one part is in memory at a time (decision 117).
+    ///
+    /// - Parameter partBytes: what the rows of one part may weigh.
+    func answer(_ request: SearchRequest, partBytes: Int = PartedPage.partBytes, items: ItemWriter) async throws
+        -> Response
+    {
+        var request = request
+        request.byteLimit = partBytes
+        let page = try await self.page(request)
+        guard !page.isCutShort else { return try await self.response(inPartsFrom: page, to: request, items) }
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.key("items")
+        writer.beginArray()
+        try await items(page.rows, &writer)
+        writer.endArray()
+        writer.page(page, of: request)
+        writer.endObject()
+        return try .json(writer).answering(self)
+    }
+
+    /// One page of a search, as far as the caller may see it.
+    func page(_ request: SearchRequest) async throws -> SearchPage {
         try await self.queries { try await $0.search(request, consistency: $1) }
     }
 
-    /// Answers with a page of which only one part is in memory at a time (decision 117).
-    private func response(
-        inPartsFrom first: consuming SearchPage,
-        to request: SearchRequest,
-        _ schema: SearchSchema,
-        _ form: RowWriter.Form
-    ) async throws -> Response {
+    /// An empty body for an answer that may be large.
+    func spooledBody() -> SpooledBody {
+        SpooledBody(spool: self.backend.spool, room: self.backend.rooms.forAnswers(to: self.client.peer))
+    }
+
+    private func response(inPartsFrom first: consuming SearchPage, to request: SearchRequest, _ write: ItemWriter)
+        async throws -> Response
+    {
         var parts = PartedPage(request)
-        var body = SpooledBody(spool: self.backend.spool, room: self.backend.rooms.forAnswers(to: self.client.peer))
+        var body = self.spooledBody()
         var page = consume first
         while true {
             let isFirst = body.isEmpty
             var items = JSONWriter()
             items.beginArray()
-            for row in parts.take(page) { RowWriter.write(row, schema, form, to: &items) }
+            try await write(parts.take(page), &items)
             var text = Array(items.bytes.dropFirst())
             if !text.isEmpty {
                 if !isFirst { text.insert(UInt8(ascii: ","), at: request.isBackward ? text.count : 0) }
@@ -77,19 +109,20 @@ extension Call {
         return try Response(status: 200, contentType: "application/json", spooled: body).answering(self)
     }
 
+    /// Answers with rows that are in memory anyway.
+    ///
     /// - Parameter more: writes further members of the answer.
     func response(
         _ page: SearchPage,
         to request: SearchRequest,
         _ schema: SearchSchema,
-        _ form: RowWriter.Form = .other,
         more: (inout JSONWriter) -> Void = { _ in }
     ) throws -> Response {
         var writer = JSONWriter()
         writer.beginObject()
         writer.key("items")
         writer.beginArray()
-        for row in page.rows { RowWriter.write(row, schema, form, to: &writer) }
+        for row in page.rows { RowWriter.write(row, schema, .other, to: &writer) }
         writer.endArray()
         writer.page(page, of: request)
         more(&writer)
@@ -104,12 +137,19 @@ extension Call {
     func forEachRow(of view: View, _ filter: SearchFilter, pageSize: Int = 10_000, _ body: (ViewRow) throws -> Void)
         async throws
     {
+        try await self.forEachPage(of: view, filter, pageSize: pageSize) { for row in $0 { try body(row) } }
+    }
+
+    /// The same for several rows at a time.
+    func forEachPage(of view: View, _ filter: SearchFilter, pageSize: Int, _ body: ([ViewRow]) async throws -> Void)
+        async throws
+    {
         var request = SearchRequest(view: view, filter: filter, limit: pageSize)
         request.byteLimit = PartedPage.partBytes
         var count = 0
         while true {
             let page = try await self.page(request)
-            for row in page.rows { try body(row) }
+            try await body(page.rows)
             count += page.rows.count
             guard page.rows.count == pageSize || page.isCutShort, let last = page.rows.last else { return }
             guard count < Self.rowLimit else {

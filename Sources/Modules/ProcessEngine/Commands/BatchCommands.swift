@@ -22,8 +22,15 @@ extension Command {
         package var definitionKey: Key?
         /// What elements become in another process, or where tokens are moved.
         package var mappings: [MappingInstruction]
+        package var suspension: SuspensionOptions
 
-        package init(_ kind: BatchOperationKind, definitionKey: Key? = nil, mappings: [MappingInstruction] = []) {
+        package init(
+            _ kind: BatchOperationKind,
+            definitionKey: Key? = nil,
+            mappings: [MappingInstruction] = [],
+            suspension: SuspensionOptions = SuspensionOptions()
+        ) {
+            self.suspension = suspension
             self.kind = kind
             self.definitionKey = definitionKey
             self.mappings = mappings
@@ -82,6 +89,7 @@ extension Command.CreateBatchOperation: EngineCommand, FieldCoded {
         try visitor.field("batchOperationType", &kind)
         try visitor.field("targetProcessDefinitionKey", &definitionKey)
         try visitor.packed("mappingInstructions", &mappings)
+        try suspension.fields(&visitor)
     }
 
     package var culprit: Culprit { .nobody }

@@ -35,13 +35,16 @@ extension Execution {
 
     func addBatchOperation(_ operation: BatchOperationRecord, _ change: Command.CreateBatchOperation) throws {
         try emit(BatchOperationCreated(operation))
-        guard change.definitionKey != nil || !change.mappings.isEmpty else { return }
+        guard change.definitionKey != nil || !change.mappings.isEmpty || change.suspension != SuspensionOptions() else {
+            return
+        }
         try emit(
             BatchPlanned(
                 BatchPlanRecord(
                     operationKey: operation.key,
                     definitionKey: change.definitionKey,
-                    mappings: change.mappings
+                    mappings: change.mappings,
+                    suspension: change.suspension
                 )
             )
         )
@@ -178,7 +181,12 @@ extension Execution {
     /// What an operation was made to do.
     func change(of operation: BatchOperationRecord) throws -> Command.CreateBatchOperation {
         let plan = try state.batchPlan(operation.key)
-        return .init(operation.kind, definitionKey: plan?.definitionKey, mappings: plan?.mappings ?? [])
+        return .init(
+            operation.kind,
+            definitionKey: plan?.definitionKey,
+            mappings: plan?.mappings ?? [],
+            suspension: plan?.suspension ?? SuspensionOptions()
+        )
     }
 
     /// What an operation does to one of its items.
@@ -196,8 +204,15 @@ extension Execution {
             )
         case .modify: _ = try modify(modification(of: item, by: operation.mappings))
         case .delete: _ = try deleteInstance(item)
-        case .suspend: _ = try suspend(item)
-        case .resume: _ = try resume(item)
+        case .suspend:
+            let options = operation.suspension
+            // Its caller may have been an earlier item.
+            if options.includesCalled, try state.processInstance(item)?.suspendedAt != nil { return }
+            _ = try suspend(item, includesCalled: options.includesCalled, keepsSignals: options.keepsSignals)
+        case .resume:
+            // It may have been resumed with its caller.
+            let record = try state.processInstance(item)
+            if record?.state != .active || record?.suspendedAt != nil { _ = try resume(item) }
         }
     }
 

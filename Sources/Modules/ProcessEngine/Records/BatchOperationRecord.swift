@@ -91,6 +91,25 @@ package struct BatchPlanRecord: Hashable, Sendable {
     package var definitionKey: Key?
     /// What elements become in another process, or where tokens are moved.
     package var mappings: [MappingInstruction] = []
+    package var suspension = SuspensionOptions()
+}
+
+/// What a suspension does beyond stopping its instance (decision 82).
+package struct SuspensionOptions: Hashable, Sendable {
+    /// Whether the instances that it has called are suspended too, and resumed with it.
+    package var includesCalled: Bool
+    /// Whether signals are delivered on resumption, instead of being missed.
+    package var keepsSignals: Bool
+
+    package init(includesCalled: Bool = false, keepsSignals: Bool = false) {
+        self.includesCalled = includesCalled
+        self.keepsSignals = keepsSignals
+    }
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("includeCalled", &includesCalled)
+        try visitor.field("keepSignals", &keepsSignals)
+    }
 }
 
 extension BatchPlanRecord: Record {
@@ -102,6 +121,7 @@ extension BatchPlanRecord: Record {
         try visitor.field("batchOperationKey", &operationKey)
         try visitor.field("targetProcessDefinitionKey", &definitionKey)
         try visitor.packed("mappingInstructions", &mappings)
+        try suspension.fields(&visitor)
     }
 }
 
