@@ -481,8 +481,8 @@ let package = Package(
         .testTarget(
             name: "HTTPAPITests",
             dependencies: [
-                "Comparison", "Compression", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Outcomes", "ProcessEngine",
-                "Randomness", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
+                "Comparison", "Compression", "Gateway", "HTTPAPI", "Identifiers", "Identity", "JSON", "Outcomes",
+                "ProcessEngine", "Randomness", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
                 .product(name: "HummingbirdTesting", package: "hummingbird"),
             ],
             path: "Tests/Edges/HTTPAPITests",

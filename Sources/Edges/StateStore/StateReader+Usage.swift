@@ -2,7 +2,7 @@ import ProcessEngine
 import SQLite
 
 extension StateReader {
-    /// What a tenant keeps in this group. Of other tenants only the rows of instances and messages are read.
+    /// What a tenant keeps in this group. Of other tenants no variables and no files are read.
     ///
     /// - Parameter withFiles: whether deployed files count, of which every group has a copy.
     func usage(of tenantID: String, withFiles: Bool) throws -> TenantUsage {
@@ -18,12 +18,19 @@ extension StateReader {
             SELECT resourceKey FROM file_version WHERE tenantId = ?1 AND deletedAt IS NULL)
             """
         let objects = "SELECT sum(byteCount) FROM object_collection WHERE tenantId = ?1"
+        let definitions = ["schedule", "calendar"].map {
+            "SELECT sum(length(CAST(definition AS BLOB))) FROM \($0) WHERE tenantId = ?1"
+        }
+        let connections = """
+            SELECT sum(length(CAST(settings AS BLOB)) + length(sealed)) FROM connection WHERE tenantId = ?1
+            """
+        let parts: [String] = [variables, messages, objects, connections] + definitions + (withFiles ? [files] : [])
         func number(_ sql: String) throws -> Int64 {
             try self.live.query(sql, [.text(tenantID)]) { try $0.step() && !$0.isNull(0) ? $0.int64(0) : 0 }
         }
         return TenantUsage(
             runningInstances: try number("SELECT count(*) FROM (\(running))"),
-            storedBytes: try number(variables) + number(messages) + number(objects) + (withFiles ? number(files) : 0)
+            storedBytes: try parts.map(number).reduce(0, +)
         )
     }
 }

@@ -43,6 +43,18 @@ import Testing
         #expect(!Self.keys(.compare(field: 1, comparison, values: [.text("b")])).contains(.integer(4)))
     }
 
+    @Test func `each tenant has its own room for alarms, within a bound for all`() {
+        func fits(_ source: String, beside prefixes: [String]) -> Bool {
+            let open = prefixes.flatMap { prefix in (0..<20).map { "\(prefix)alarm-\($0)" } }
+            do { try RunnerRoutes.checkRoom(forAlarm: source, beside: open) } catch { return false }
+            return true
+        }
+
+        #expect(!fits("north.a", beside: ["north."]) && !fits("a", beside: [""]))
+        #expect(fits("north.a", beside: ["", "south.", "north.east."]) && fits("a", beside: ["north."]))
+        #expect(!fits("north.a", beside: (0..<10).map { "tenant-\($0)." }))
+    }
+
     @Test func `strangers who fill their room take nothing from users, and give it back`() {
         let rooms = BodyRooms(HTTPAPIConfiguration.Limits(), hasLogin: true)
         let (stranger, user) = (Peer(nil), Peer(nil))

@@ -90,6 +90,17 @@ import Testing
             try await north.call("POST", "/v2/jobs/\(job.text("jobKey"))/completion")
             #expect(try await Self.usage(of: "north", root)["runningInstances"] == .int(0))
             try await north.client("deploy", file, "--tenant", "north")
+
+            var stored = try #require(try await Self.usage(of: "north", root).integer("storedBytes"))
+            for (collection, body) in [
+                ("calendars", #"{"workdays":["MON"]}"#), ("connections", #"{"type":"plain","settings":{"a":"b"}}"#),
+                ("schedules", #"{"processDefinitionId":"one-task","at":"2999-01-01","timeZone":"UTC"}"#),
+            ] {
+                try await root.call("PUT", "/thalweg/v1/\(collection)/a?tenantId=north", body)
+                let now = try #require(try await Self.usage(of: "north", root).integer("storedBytes"))
+                #expect(now > stored, "\(collection)")
+                stored = now
+            }
         }
     }
 
@@ -112,6 +123,24 @@ import Testing
             let metrics = try await root.send("GET", "/metrics").text
             #expect(metrics.contains("thalweg_http_requests_total"))
             for name in ["north", "south", "one-task", "secret-type"] { #expect(!metrics.contains(name)) }
+
+            try await north.deployBuiltIn(tenant: "north")
+            for name in ["a", "b"] {
+                _ = try await north.begin("alarm", "{}", tenant: "north")
+                try await root.holdJob("thalweg:alarm", tenant: "north", andPost: #""name":"\#(name)""#, to: "alarm")
+            }
+            // A server counts waiting jobs when it starts, and then only every ten seconds.
+            try await root.server.stop()
+            try await root.server.start(["--auth", "--multi-tenancy"])
+            let later: String = try await eventually("both alarms and the waiting jobs") {
+                let alarms = try await root.send("GET", "/thalweg/v1/alarms").json["items"].arrayValue ?? []
+                let text = try await root.send("GET", "/metrics").text
+                let raised = alarms.filter { $0.text("kind") == "process" }
+                return raised.count == 2 && text.contains("thalweg_jobs_waiting{") ? text : nil
+            }
+            let series = later.split(separator: "\n").filter { $0.hasPrefix(#"thalweg_alarm{kind="process""#) }
+            #expect(series.count == 1 && later.contains(#"thalweg_jobs_waiting{type="*"}"#))
+            #expect(!later.contains("north") && !later.contains(#"type="work""#))
         }
     }
 }

@@ -53,6 +53,10 @@ import Testing
         try await root.call("POST", variables, #"{"name":"host","value":"s3cr3t"}"#)
         let schedule = #"{"processDefinitionId":"guarded","at":"2999-01-01","timeZone":"UTC"}"#
         try await root.call("PUT", "/thalweg/v1/schedules/host?tenantId=\(keys["tenantId"] ?? "")", schedule)
+        let connection = "/thalweg/v1/connections/host?tenantId=\(keys["tenantId"] ?? "")"
+        try await root.call("PUT", connection, #"{"type":"plain"}"#)
+        let entries = #""entries":[{"sequence":1,"text":"a line"}]"#
+        try await root.holdJob("guarded-work", tenant: tenant, andPost: entries, to: "log")
         try await root.call("POST", "/v2/process-instances/resumption", #"{"filter":{}}"#)
         for (name, collection) in [
             ("processInstanceKey", "process-instances"), ("processDefinitionKey", "process-definitions"),
@@ -65,6 +69,19 @@ import Testing
         }
         keys["adHocSubProcessInstanceKey"] = keys["elementInstanceKey"]
         return keys
+    }
+
+    /// Adds a lock, which takes a second process, and a calendar, which the readers of any process may see.
+    private static func fillFurther(_ root: Account, tenant: String) async throws {
+        try await root.deployBuiltIn(tenant: tenant)
+        _ = try await root.begin("lock", "{}", tenant: tenant)
+        try await root.holdJob("thalweg:lock", tenant: tenant, andPost: #""name":"host""#, to: "lock")
+        let query = tenant == "<default>" ? "" : "?tenantId=\(tenant)"
+        try await root.call("PUT", "/thalweg/v1/calendars/host\(query)", #"{"workdays":["MON"]}"#)
+        for collection in ["connections", "job-logs", "locks", "calendars"] {
+            let rows = try await root.call("POST", "/thalweg/v1/\(collection)/search", "{}").items
+            #expect(rows.count == 1, "\(collection)")
+        }
     }
 
     private static func ask(_ route: Route, _ keys: [String: String], as account: Account) async throws -> HTTPReply {
@@ -104,6 +121,7 @@ import Testing
     @Test func `strangers get 401, and a user without grants gets nothing`() async throws {
         try await TestServer.withLogin { root in
             let keys = try await Self.fill(root, tenant: "<default>")
+            try await Self.fillFurther(root, tenant: "<default>")
             let nobody = try await root.user("nobody")
             #expect(Self.guarded.count > 250)
 
@@ -125,6 +143,7 @@ import Testing
         try await TestServer.withLogin(["--multi-tenancy"]) { root in
             for tenant in ["north", "south"] { try await root.client("tenants", "create", tenant) }
             let keys = try await Self.fill(root, tenant: "north")
+            try await Self.fillFurther(root, tenant: "north")
             let spy = try await root.user(
                 "spy",
                 in: "tenants/south",

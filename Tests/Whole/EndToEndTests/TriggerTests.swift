@@ -12,8 +12,8 @@ import Testing
         print("v1," + base64.b64encode(hmac.digest(key, sys.stdin.buffer.read(), "sha256")).decode(), end="")
         """
 
-    private static func send(_ body: String, id: String, secret: String, to server: TestServer) async throws
-        -> HTTPReply
+    private static func send(_ body: String, id: String, secret: String, query: String = "", to server: TestServer)
+        async throws -> HTTPReply
     {
         let time = Int(Date().timeIntervalSince1970)
         let signature = try await run(["python3", "-c", signing, secret], input: "\(id).\(time).\(body)").output
@@ -21,13 +21,39 @@ import Testing
             server,
             fields: ["webhook-id: \(id)", "webhook-timestamp: \(time)", "webhook-signature: \(signature)"]
         )
-        return try await sender.send("POST", "/thalweg/v1/webhooks/orders", body)
+        return try await sender.send("POST", "/thalweg/v1/webhooks/orders" + query, body)
+    }
+
+    /// A tenant's webhook has a secret of its own, keeps to the quotas, and is named in the audit log.
+    private static func checkWebhookOfTenant(_ root: Account, otherSecret: String) async throws {
+        let (query, secret) = ("?tenantId=north", "whsec_" + String(repeating: "B", count: 32))
+        func deliver(_ id: String, signedWith key: String) async throws -> HTTPReply {
+            try await Self.send("{}", id: id, secret: key, query: query, to: root.server)
+        }
+        try await root.client("tenants", "create", "north")
+        try await root.client("deploy", Locations.example("one-task"), "--tenant", "north")
+        let definition = #"{"processDefinitionId":"one-task","webhook":{"secret":"\#(secret)"}}"#
+        try await root.call("PUT", "/thalweg/v1/schedules/orders" + query, definition)
+        try await root.client("tenants", "quota", "north", "--running-instances", "1")
+
+        #expect(try await deliver("a", signedWith: secret).json.text("result") == "CREATED")
+        _ = try await eventually("the instance") {
+            try await root.search("process-instances", #"{"tenantId":"north"}"#).first
+        }
+        let refused = try await deliver("b", signedWith: secret)
+        #expect(refused.status == 429 && refused.text.contains("1 running instances"), "\(refused)")
+        #expect(try await deliver("b", signedWith: otherSecret).status == 403)
+        try await root.client("tenants", "quota", "north", "--requests-per-second", "1")
+        _ = try await eventually("a request over the limit") {
+            try await deliver("b", signedWith: secret).text.contains("requests a second") ? true : nil
+        }
+        try await root.expectAudit(of: "north", toHave: "root|UPDATE|orders|", "webhook:orders|UPDATE|orders|")
     }
 
     @Test func `a signed request needs no login, starts one run, and its end and a message start others`() async throws
     {
         try await TestServer.with { server in
-            try await server.start(["--auth"] + ConnectionTests.keys("a", for: server))
+            try await server.start(["--auth", "--multi-tenancy"] + ConnectionTests.keys("a", for: server))
             let root = try await Account.setUp(server)
             try await root.client("deploy", Locations.example("one-task"))
             try await root.client("schedules", "apply", "\(Locations.package)/docs/examples/schedules/triggers.yaml")
@@ -63,6 +89,7 @@ import Testing
             let message = #"{"name":"customer-changed","correlationKey":"7","messageId":"m"}"#
             for _ in 0..<2 { try await root.call("POST", "/v2/messages/publication", message) }
             try await ScheduleTests.expectRuns("RUNNING SKIPPED", of: "customers", root)
+            try await Self.checkWebhookOfTenant(root, otherSecret: secret)
         }
     }
 

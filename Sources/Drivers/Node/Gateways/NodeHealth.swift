@@ -13,7 +13,8 @@ package struct NodeHealth: HealthGateway {
 
     package var picture: ClusterPicture { runner.monitor.withLock { $0.picture } }
     package var board: AlarmBoard { runner.board }
-    package var metricsText: String { HealthMetrics(self).text }
+
+    package func metricsText(hasTenants: Bool) -> String { HealthMetrics(self, hasTenants: hasTenants).text }
 
     package func change(_ change: AlarmChange, timeout: Duration) async -> RequestOutcome {
         let outcome = await runner.record([change], timeout: timeout)

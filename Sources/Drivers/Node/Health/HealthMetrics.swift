@@ -8,12 +8,18 @@ import Synchronization
 struct HealthMetrics {
     /// Job types come from users: only the longest queues get series of their own.
     private static let jobTypeLimit = 100
+    /// The sources of these alarms name tenants, or what their processes have named.
+    private static let kindsOfTenants = [AlarmKind.process.rawValue, AlarmKind.jobsUnattended.rawValue]
+    /// Stands for all such names where tenants are kept apart.
+    private static let anyName = "*"
 
+    private let hasTenants: Bool
     private(set) var text = ""
     /// The name of the family that samples are being added to.
     private var name = ""
 
-    init(_ health: NodeHealth) {
+    init(_ health: NodeHealth, hasTenants: Bool) {
+        self.hasTenants = hasTenants
         let facts = health.sensors.facts
         addCluster(health)
         addAlarms(health.board, attempts: health.runner.attempts.withLock { $0 })
@@ -45,12 +51,13 @@ struct HealthMetrics {
 
     private mutating func addAlarms(_ board: AlarmBoard, attempts: [String: (delivered: UInt64, failed: UInt64)]) {
         family("thalweg_alarm", "1 for each open alarm.")
+        // Without their names alarms can look alike, and a series must not be there twice.
+        var written: Set<[String]> = []
         for alarm in board.book.views(at: board.now, where: { $0.isOpen }) {
             let (finding, state) = (alarm.finding, alarm.state.rawValue)
-            sample(
-                1,
-                ["kind": finding.kind, "source": finding.source, "severity": finding.severity.name, "state": state]
-            )
+            let source = hasTenants && Self.kindsOfTenants.contains(finding.kind) ? Self.anyName : finding.source
+            guard written.insert([finding.kind, source, finding.severity.name, state]).inserted else { continue }
+            sample(1, ["kind": finding.kind, "source": source, "severity": finding.severity.name, "state": state])
         }
         family("thalweg_notifications_total", "This node's attempts to notify a channel.")
         for channel in board.channels {
@@ -72,7 +79,12 @@ struct HealthMetrics {
         sample(backlog?.brokenSchedules)
         family("thalweg_schedule_runs_lost", "Runs that were missed or could not be started in the last hour.")
         sample(backlog?.lostRuns)
-        let queues = (backlog?.jobs ?? [:]).sorted { ($1.value.waiting, $0.key) < ($0.value.waiting, $1.key) }
+        var jobs = backlog?.jobs ?? [:]
+        if hasTenants, var all = jobs.values.max(by: { $0.oldestSeconds < $1.oldestSeconds }) {
+            all.waiting = jobs.values.map(\.waiting).reduce(0, +)
+            jobs = [Self.anyName: all]
+        }
+        let queues = jobs.sorted { ($1.value.waiting, $0.key) < ($0.value.waiting, $1.key) }
             .prefix(Self.jobTypeLimit)
         family("thalweg_jobs_waiting", "Jobs that wait for a worker.")
         for (type, queue) in queues { sample(queue.waiting, ["type": type]) }

@@ -13,9 +13,10 @@ struct AuditedRoute: Sendable {
     let isFolded: Bool
     /// Other routes may ignore `?dryRun=true`, and must not be hidden by it.
     let hasDryRun: Bool
-    /// Positions of the path's segments that stand for parameters.
+    /// Positions of the path's segments that name what the request is about. A tenant has a field of its own.
     let parameters: [Int]
 
+    /// What is not here counts as administration, whose trail nobody within a tenant may be able to fill.
     private static let entityTypes = [
         "users": "USER", "setup": "USER", "tokens": "USER", "session": "USER", "authentication": "USER",
         "groups": "GROUP", "roles": "ROLE", "tenants": "TENANT", "mapping-rules": "MAPPING_RULE",
@@ -25,6 +26,7 @@ struct AuditedRoute: Sendable {
         "user-tasks": "USER_TASK", "batch-operations": "BATCH", "deployments": "RESOURCE", "resources": "RESOURCE",
         "process-definitions": "RESOURCE", "schedules": "RESOURCE", "calendars": "RESOURCE",
         "webhooks": "PROCESS_INSTANCE", "objects": "RESOURCE", "documents": "RESOURCE", "collections": "RESOURCE",
+        "connections": "RESOURCE", "cluster-variables": "VARIABLE",
     ]
     private static let identityTypes = EntityKind.allCases.map(\.word) + ["AUTHORIZATION"]
     private static let operationTypes = [
@@ -32,16 +34,18 @@ struct AuditedRoute: Sendable {
         "migration": "MIGRATE", "modification": "MODIFY", "resolution": "RESOLVE", "incident-resolution": "RESOLVE",
         "resumption": "RESUME", "suspension": "SUSPEND", "assignment": "ASSIGN", "assignee": "UNASSIGN",
         "user": "CREATE", "publication": "CREATE", "correlation": "CREATE", "broadcast": "CREATE",
+        "global": "CREATE", "{tenantId}": "CREATE", "connection": "UNKNOWN",
     ]
 
     init(_ route: Route) {
         let segments = route.pattern.split(separator: "/").map(String.init)
         let path = segments.dropFirst(route.pattern.hasPrefix("/thalweg/") ? 2 : 1)
         let (first, last) = (path.first ?? "", path.last ?? "")
-        self.parameters = segments.indices.filter { segments[$0].first == "{" }
+        self.parameters = segments.indices.filter { segments[$0].first == "{" && segments[$0] != "{tenantId}" }
         let isRead = [.GET, .HEAD].contains(route.method) || last == "search" || path.contains("statistics")
         self.isChange = !isRead && !["echo", "expression", "schedule-preview"].contains(first)
-        self.isFolded = first == "jobs" || first == "webhooks"
+        // Each time that a secret is handed out is listed.
+        self.isFolded = first == "jobs" && last != "connection" || first == "webhooks"
         self.hasDryRun = route.queryParameters?.contains("dryRun") ?? false
         let entityType = Self.entityTypes[first]
         let isAdministration = entityType.map(Self.identityTypes.contains) ?? true
@@ -54,7 +58,7 @@ struct AuditedRoute: Sendable {
         let isRemoval = route.method == .DELETE
         if isRead {
             self.template.operationType = "UNKNOWN"
-        } else if self.parameters.count == 2, entityType != nil {
+        } else if self.parameters.count == 2, entityType != nil, isAdministration {
             self.template.operationType = isRemoval ? "UNASSIGN" : "ASSIGN"
         } else {
             let plain = isRemoval ? "DELETE" : route.method == .POST && path.count == 1 ? "CREATE" : "UPDATE"
@@ -68,6 +72,7 @@ final class AuditNote: Sendable {
     private struct Facts {
         var principal: Principal?
         var actorID: String?
+        var isClient = false
         var entity: String?
         var related: String?
         var tenantID: String?
@@ -78,13 +83,20 @@ final class AuditNote: Sendable {
     private let facts = Mutex(Facts())
 
     func set(_ principal: Principal) {
-        self.facts.withLock { $0 = Facts(principal: principal, actorID: principal.access.subject) }
+        let known = Facts(principal: principal, actorID: principal.access.subject, isClient: principal.isClient)
+        self.facts.withLock { $0 = known }
+    }
+
+    /// For a request whose signature is right, which takes the place of a login.
+    func set(webhook name: String, tenantID: String) {
+        self.facts.withLock { $0 = Facts(actorID: "webhook:\(name)", isClient: true, tenantID: tenantID) }
     }
 
     /// For who has just logged in.
     func set(actor: String) { self.facts.withLock { $0.actorID = actor } }
     func set(entity: String) { self.facts.withLock { $0.entity = entity } }
     func set(related: String) { self.facts.withLock { $0.related = related } }
+    func set(tenantID: String) { self.facts.withLock { $0.tenantID = tenantID } }
 
     /// Takes the key and the tenant of what a command has made.
     func set(_ answer: Answer, to command: Command) {
@@ -120,7 +132,7 @@ final class AuditNote: Sendable {
         let isOwnAccount = entry.entityType == "USER" && facts.principal?.access.managesUsers == false
         if Self.hasFailed(status) || isOwnAccount { entry.trail = .access }
         entry.actorID = facts.actorID
-        entry.actorType = facts.actorID == nil ? "ANONYMOUS" : facts.principal?.isClient == true ? "CLIENT" : "USER"
+        entry.actorType = facts.actorID == nil ? "ANONYMOUS" : facts.isClient ? "CLIENT" : "USER"
         // What a stranger wrote in the path is not kept.
         let segments = facts.actorID == nil || route.parameters.isEmpty ? [] : call.segments
         let named = route.parameters.filter(segments.indices.contains).map { place in
@@ -147,6 +159,14 @@ extension Access {
 }
 
 extension Call {
+    /// Checks the id of the tenant that the path or the query names, and notes it for the audit log.
+    func tenantID(named text: String) throws(Problem) -> String {
+        let tenantID = try RequestObject.checkedTenantID(text)
+        // A tenant reads the entries that name it, so only its members may leave any.
+        if self.access?.belongs(to: tenantID) == true { self.note?.set(tenantID: tenantID) }
+        return tenantID
+    }
+
     /// The segments of the path, with `%XX` decoded.
     var segments: [String] { self.request.target.path.utf8.split(separator: UInt8(ascii: "/")).map(Self.unescaped) }
 

@@ -196,7 +196,12 @@ package final class Gatekeeper: Sendable {
         if let rate = self.settings.userRate, !self.userRates.admits(subject, rate: rate) {
             throw .tooMany("Expected at most \(rate) requests a second from '\(subject)', but got more")
         }
-        for (tenant, rate) in principal.quotas where !self.tenantRates.admits(tenant, rate: rate) {
+        for (tenant, rate) in principal.quotas { try self.charge(tenant: tenant, rate: rate) }
+    }
+
+    /// Counts a request against a tenant's quota of requests a second.
+    func charge(tenant: String, rate: Int64) throws(Problem) {
+        guard self.tenantRates.admits(tenant, rate: rate) else {
             throw .tooMany("Expected at most \(rate) requests a second from tenant '\(tenant)', but got more")
         }
     }

@@ -90,7 +90,7 @@ enum DocumentRoutes {
         let own = call.access.flatMap {
             !$0.belongs(to: defaultTenantID) && $0.tenants.count == 1 ? $0.tenants[0] : nil
         }
-        let tenantID = try RequestObject.checkedTenantID(parts.count == 2 ? parts[1] : own ?? defaultTenantID)
+        let tenantID = try call.tenantID(named: parts.count == 2 ? parts[1] : own ?? defaultTenantID)
         let name = ObjectName(id, in: parts[0], tenantID: tenantID)
         try Problem.checking(name.check)
         return name

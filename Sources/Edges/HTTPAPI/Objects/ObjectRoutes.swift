@@ -120,7 +120,7 @@ enum ObjectRoutes {
     // MARK: Names
 
     private static func tenantID(_ call: Call) throws(Problem) -> String {
-        try RequestObject.checkedTenantID(call.queryText("tenantId") ?? defaultTenantID)
+        try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
     }
 
     /// Counted from behind `/thalweg/v1/objects`.

@@ -86,6 +86,8 @@ enum ConnectionRoutes {
         guard let name = claim.connection else {
             throw Problem.invalid("Expected the name of a connection at 'connection' in the job's variable 'with'")
         }
+        // It comes from a variable, of which nothing but an id may get into the audit log.
+        if ConnectionRecord.isName(name) { call.note?.set(related: name) }
         try call.authorize { try $0.require(.useConnection, on: name) }
         let row = try await stored(name, tenantID: claim.tenantID, call)
         guard row.processes.isEmpty || row.processes.contains(claim.processID) else {

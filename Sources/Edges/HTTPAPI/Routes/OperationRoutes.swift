@@ -31,7 +31,8 @@ enum OperationRoutes {
 
     @Sendable
     private static func metrics(_ call: Call) async throws -> Response {
-        let node = await call.backend.status.metricsText() + (call.backend.health?.metricsText ?? "")
+        let health = call.backend.health?.metricsText(hasTenants: call.backend.gate?.settings.hasTenants ?? false)
+        let node = await call.backend.status.metricsText() + (health ?? "")
         let runner = call.backend.configuration.runners.metrics?() ?? ""
         return .text(
             node + runner + call.backend.metrics.text(),

@@ -47,7 +47,8 @@ enum RunnerRoutes {
     ]
 
     private static let streams = JobLogStream.allCases.map(\.rawValue)
-    private static let openAlarmLimit = 20
+    /// All tenants together must leave room in the book for the cluster's own alarms.
+    private static let openAlarmLimit = (tenant: 20, all: 200)
     private static let lockNameBytes = 256
 
     @Sendable
@@ -149,14 +150,24 @@ enum RunnerRoutes {
             let others = try call.health().board.book.alarms.filter {
                 $0.isOpen && $0.finding.kind == finding.kind && $0.name != finding.id
             }
-            guard others.count < openAlarmLimit else {
-                throw Problem.invalid("Expected at most \(openAlarmLimit) open alarms of processes; clear one first")
-            }
+            try checkRoom(forAlarm: finding.source, beside: others.map(\.finding.source))
             changes = [.seen(finding)]
         }
         let answer = try await call.submitAsNode(ChangeAlarms(changes, at: try call.health().board.now))
         if case .rejected(let rejection) = answer { throw Call.rejected(rejection, ChangeAlarms.name) }
         return .json(JSONValue(members: ["id": .string(finding.id)]))
+    }
+
+    /// Refuses one alarm too many. Alarms are given by their sources, which have the tenant before the last dot.
+    static func checkRoom(forAlarm source: String, beside others: [String]) throws(Problem) {
+        func tenant(of source: String) -> Substring { source[..<(source.lastIndex(of: ".") ?? source.startIndex)] }
+        let (own, limit) = (others.filter { tenant(of: $0) == tenant(of: source) }, openAlarmLimit)
+        guard own.count < limit.tenant else {
+            throw .invalid("Expected at most \(limit.tenant) open alarms of a tenant's processes; clear one first")
+        }
+        guard others.count < limit.all else {
+            throw .invalid("Expected at most \(limit.all) open alarms of all processes; ask an operator to clear some")
+        }
     }
 }
 
@@ -176,6 +187,7 @@ extension Call {
         let command = Command(ShowClaim(try self.lease(in: body), mayBeOver: mayBeOver))
         guard let claim = try await self.submitFurther(command).as(JobClaim.self)
         else { throw Self.unexpectedAnswer(ShowClaim.name) }
+        self.note?.set(tenantID: claim.tenantID)
         if let kind, !claim.isKind(kind) {
             throw Problem.invalid("Expected a job of type 'thalweg:\(kind)', but got \(Problem.quoted(claim.type))")
         }

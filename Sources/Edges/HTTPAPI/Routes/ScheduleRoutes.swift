@@ -134,6 +134,6 @@ extension Call {
     func queriedTenantID() throws(Problem) -> String {
         try self.checkQuery(self.request.method == .GET ? ["tenantId", "consistency"] : ["tenantId"])
         let given = self.queryValues("tenantId")
-        return given.isEmpty ? defaultTenantID : try RequestObject.checkedTenantID(given.joined(separator: ","))
+        return try self.tenantID(named: given.isEmpty ? defaultTenantID : given.joined(separator: ","))
     }
 }

@@ -51,7 +51,7 @@ enum SettingRoutes {
     /// The tenant in the path; nil for the whole cluster.
     private static func tenantID(_ call: Call) throws(Problem) -> String? {
         let segments = call.segments
-        return segments[2] == "tenants" ? try RequestObject.checkedTenantID(segments[3]) : nil
+        return segments[2] == "tenants" ? try call.tenantID(named: segments[3]) : nil
     }
 
     private static func variable(_ call: Call) async throws -> Response {
@@ -71,6 +71,7 @@ enum SettingRoutes {
             value: try body.requiredValue("value"),
             metadata: try metadata(in: body)
         )
+        call.note?.set(entity: variable.name)
         _ = try await call.perform(.changeSetting(action, .variable(variable)))
         let row = ViewRow(values: [
             .null, .text(variable.name), .text(String(decoding: variable.value, as: UTF8.self)),

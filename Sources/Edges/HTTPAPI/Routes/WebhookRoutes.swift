@@ -69,6 +69,9 @@ enum WebhookRoutes {
         guard command.verify(signatures, key: key, sealed: sealed) else {
             throw Call.rejected(DeliverWebhook.unsigned, DeliverWebhook.name)
         }
+        call.note?.set(webhook: command.target.name, tenantID: command.target.tenantID)
+        // Only now: a stranger must neither use up a quota nor learn of it.
+        try await call.checkQuotas(ofWebhookIn: command.target.tenantID)
         // Without an `Idempotency-Key`: a stranger must not meet the receipt of anybody's request.
         guard let answer = try await call.submitFurther(Command(command)).as(ScheduleAnswer.self) else {
             throw Call.unexpectedAnswer(DeliverWebhook.name)

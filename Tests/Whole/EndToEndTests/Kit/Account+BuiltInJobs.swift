@@ -19,6 +19,17 @@ extension Account {
         return try await self.call("POST", "/v2/process-instances", body).text("processInstanceKey")
     }
 
+    /// Activates a job as a runner does, and posts these members to one of the routes for the holder of its lease.
+    func holdJob(_ type: String, tenant: String, andPost members: String, to route: String) async throws {
+        let lease = #""timeout":600000,"maxJobsToActivate":1,"withLease":true"#
+        let activation = #"{"type":"\#(type)","tenantIds":["\#(tenant)"],\#(lease)}"#
+        guard let job = try await self.call("POST", "/v2/jobs/activation", activation)["jobs"].arrayValue?.first else {
+            throw Failure("Expected a job of type \(type), but got none")
+        }
+        let body = #"{"jobLeaseToken":"\#(job.text("jobLeaseToken"))",\#(members)}"#
+        try await self.call("POST", "/thalweg/v1/jobs/\(job.text("jobKey"))/\(route)", body)
+    }
+
     /// A script that runs in the server's own folder, where the test sees what it does.
     func begin(script: String, label: String = "") async throws -> String {
         let with = #"{"script":\#(JSONValue.quoted(script)),"directory":"\#(self.server.folder)"}"#

@@ -60,6 +60,16 @@ struct Account: Sendable {
         try await self.call("POST", "/v2/\(collection)/search", #"{"filter":\#(filter)}"#).items
     }
 
+    /// Waits until the audit log has these successes of a tenant, each as `actor|operation|key|related key`.
+    func expectAudit(of tenant: String, toHave expected: String...) async throws {
+        let names = ["actorId", "operationType", "entityKey", "relatedEntityKey"]
+        _ = try await eventually("the entries \(expected)") {
+            let entries = try await self.search("audit-logs", #"{"tenantId":"\#(tenant)","result":"SUCCESS"}"#)
+            let lines = entries.map { entry in names.map { entry.text($0) }.joined(separator: "|") }
+            return Set(expected).isSubset(of: lines) ? true : nil
+        }
+    }
+
     /// Creates a user with a token.
     ///
     /// - Parameter containers: what it is a member of, like `roles/reader`.
