@@ -65,6 +65,7 @@ import Testing
             )
             try await user.client("objects", "get", "c/2027/é.pdf", "--output", copy)
             #expect(try await run(["cmp", file, copy]).isSuccess)
+            try await Self.expectCarefulOutput(of: "c/2027/é.pdf", content: file, server)
             let shown = try await server.report(["objects", "show", "c/2027/é.pdf"])
             #expect(
                 shown["metadata"].text("by") == "Zoë"
@@ -112,6 +113,33 @@ import Testing
 
             try await user.client("objects", "delete", "c/2027/é.pdf")
             try await server.untilChunks(0)
+        }
+    }
+
+    /// Links stay links, private files private, standard output has only the content, and Ctrl-C leaves nothing.
+    private static func expectCarefulOutput(of object: String, content: String, _ server: TestServer) async throws {
+        let folder = "\(server.folder)/outputs"
+        try Files.makeFolder(folder)
+        let get = [Locations.binary, "objects", "get", object, "--url", server.url, "--output"]
+        let script = """
+            set -e; touch private; chmod 600 private; ln -s private link; ln -s /dev/stdout out
+            "$@" link > /dev/null; cmp private "$0"
+            "$@" out | cmp - "$0"
+            "$@" out > copy; cmp copy "$0"
+            stat -c %a private; readlink link out
+            """
+        let result = try await run(["sh", "-c", script, content] + get, directory: folder)
+        #expect(result.output == "600\nprivate\n/dev/stdout\n", "\(result)")
+
+        let names = Files.names(in: folder)
+        server.process?.signal(SIGSTOP)
+        defer { server.process?.signal(SIGCONT) }
+        let client = try ChildProcess(get + ["\(folder)/new"], errors: "\(server.folder)/get.log")
+        defer { client.kill() }
+        _ = try await eventually("a draft", within: .seconds(60)) { Files.names(in: folder) != names ? true : nil }
+        _ = try await eventually("the end of the draft") { () -> Bool? in
+            client.signal(SIGINT)
+            return Files.names(in: folder) == names ? true : nil
         }
     }
 
@@ -274,10 +302,20 @@ import Testing
                 try await user.outcome("object", #"{"action":"query","collection":"orders"}"#).integer("totalItems")
                     == 2
             )
-            #expect(
-                try await user.outcome("object", #"{"action":"delete","collection":"c","name":"f"}"#)["deleted"]
-                    == .bool(true)
-            )
+            let foreign = #"{"storeId":"c@other","documentId":"f"}"#
+            let stale = #""collection":"c","name":"f","ifMatch":"\#(stored.text("objectKey"))""#
+            for (with, code) in [
+                (#""delete","document":\#(reference)"#, "CONFLICT"), (#""delete",\#(stale)"#, "CONFLICT"),
+                (#""put","text":"late",\#(stale)"#, "CONFLICT"), (#""get","document":\#(foreign)"#, "INVALID"),
+            ] {
+                let failure = try await user.outcome("object", #"{"action":\#(with)}"#)
+                #expect(failure.stringValue?.hasPrefix(code) == true, "\(with): \(failure)")
+            }
+            let latest = try await user.call("GET", "\(Self.root)/objects/c/f/metadata")["document"].serialized()
+            let deletion = #"{"action":"delete","document":\#(String(decoding: latest, as: UTF8.self))}"#
+            for isThere in [true, false] {
+                #expect(try await user.outcome("object", deletion)["deleted"] == .bool(isThere))
+            }
             for (with, code) in [
                 (#""action":"get""#, "NOT_FOUND"), (#""action":"put","path":"/etc/passwd""#, "NOT_ALLOWED"),
             ] {

@@ -53,7 +53,7 @@ extension Session {
         var layout: Table.Layout? = nil
         var total = 0
         while true {
-            let pageLimit = options.room(after: shown)
+            let pageLimit = min(options.room(after: shown), search.itemsAtOnce)
             guard pageLimit > 0 else { break }
             var request = search.page(limit: pageLimit, after: cursor)
             request.isStale = options.isStale

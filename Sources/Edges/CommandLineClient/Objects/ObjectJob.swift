@@ -9,7 +9,7 @@ struct ObjectJob {
     private static let arguments = [
         "put": "name value text path contentType metadata timeToLive ifMatch overwrite",
         "get": "name version document saveTo overwrite", "query": "filter sort limit",
-        "delete": "name version document",
+        "delete": "name version document ifMatch",
     ]
 
     private let action: String
@@ -169,10 +169,20 @@ struct ObjectJob {
 
     /// What is not there counts as deleted: an earlier attempt may have done it.
     private func delete() async throws -> JSONValue {
+        let version = try self.version
+        var request = self.address.request(.delete, query: ["version": version])
+        request.ifMatch = try self.with.scalar("ifMatch")
+        if let tag = request.ifMatch, Int64(tag.filter { $0 != "\"" }) == nil {
+            throw self.with.mismatch("ifMatch", expected: "an objectKey")
+        }
         do {
-            try await self.cluster.connection.send(self.address.request(.delete, query: ["version": try self.version]))
+            // A reference does not stand for what was put after it.
+            if request.ifMatch == nil, version == nil, self.contentHash != nil {
+                request.ifMatch = try await self.describe().text("objectKey")
+            }
+            try await self.cluster.connection.send(request)
             return JSONValue(members: ["deleted": .bool(true)])
-        } catch let failure as ClientFailure where failure.status == 404 {
+        } catch  where (error as? ClientFailure)?.status == 404 || (error as? JobFailure)?.code == "NOT_FOUND" {
             return JSONValue(members: ["deleted": .bool(false)])
         }
     }

@@ -49,9 +49,28 @@ final class ObjectTransfer: Sendable {
         var overwrites = true
     }
 
+    /// A regular file as it was when a put began.
+    struct Source: Equatable, Sendable {
+        /// Where its descriptor stood.
+        let start: Int
+        /// From there on.
+        let size: Int
+        private let modified: [Int]
+
+        /// Nil for what is no regular file.
+        init?(_ descriptor: Int32) {
+            var facts = stat()
+            guard fstat(descriptor, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { return nil }
+            self.start = max(0, lseek(descriptor, 0, SEEK_CUR))
+            self.size = max(0, facts.st_size - self.start)
+            self.modified = [facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
+        }
+    }
+
     private static let pieceBytes = 1 << 20
 
     private let connection: ServerConnection
+    private let watch = IdleWatch()
     private let bytes = Mutex<(done: Int, total: Int?)>((0, nil))
 
     init(_ connection: ServerConnection) { self.connection = connection }
@@ -72,40 +91,67 @@ final class ObjectTransfer: Sendable {
 
     /// Sends what can be read from a file or a pipe. A file that changes meanwhile is not stored.
     func put(_ request: APIRequest, _ terms: Terms, from descriptor: Int32) async throws -> JSONValue {
-        let first = Self.facts(descriptor)
-        let size = first.map { $0.size - max(0, lseek(descriptor, 0, SEEK_CUR)) }
-        self.bytes.withLock { $0 = (0, size) }
-        let pieces = AsyncThrowingStream<ByteBuffer, any Error> {
-            let piece = try await onOwnThread { try Self.read(descriptor) }
-            let done = self.bytes.withLock {
-                $0.done += piece.readableBytes; return $0.done
+        let source = Source(descriptor)
+        return try await self.put(request, terms, canStartOver: source != nil) {
+            .stream(self.pieces(of: descriptor, source), length: source.map { .known(Int64($0.size)) } ?? .unknown)
+        }
+    }
+
+    /// The body of one attempt.
+    ///
+    /// - Parameter source: nil for a pipe.
+    func pieces(of descriptor: Int32, _ source: Source?) -> AsyncThrowingStream<ByteBuffer, any Error> {
+        // Its own count: the reader of an attempt that was given up may still be at work.
+        let position = Mutex(0)
+        return AsyncThrowingStream<ByteBuffer, any Error>(unfolding: {
+            let before = position.withLock { $0 }
+            // The server has all that was announced and will store it, whatever becomes of the file now.
+            if before == source?.size { return nil }
+            let offset = source.map { $0.start + before }
+            let piece = try await self.watch.excusing {
+                try await onOwnThread { try Self.read(descriptor, at: offset) }
             }
-            // Before the last piece goes out: with that the server would have all that was announced.
-            if let size, let first, done >= size || piece.readableBytes == 0 {
-                guard done == size, Self.facts(descriptor).map({ $0 == first }) == true else {
+            let done = before + piece.readableBytes
+            position.withLock { $0 = done }
+            self.bytes.withLock { $0 = (done, source?.size) }
+            // Before the last piece goes out.
+            if let source, done >= source.size || piece.readableBytes == 0 {
+                guard done == source.size, Source(descriptor) == source else {
                     throw ClientFailure.usage("the file changed while it was read")
                 }
             }
             return piece.readableBytes == 0 ? nil : piece
-        }
-        return try await self.put(request, terms, .stream(pieces, length: size.map { .known(Int64($0)) } ?? .unknown))
+        })
     }
 
     func put(_ request: APIRequest, _ terms: Terms, bytes: [UInt8]) async throws -> JSONValue {
-        try await self.put(request, terms, .bytes(ByteBuffer(bytes: bytes)))
+        try await self.put(request, terms, canStartOver: true) { .bytes(ByteBuffer(bytes: bytes)) }
     }
 
-    private func put(_ request: APIRequest, _ terms: Terms, _ body: HTTPClientRequest.Body) async throws -> JSONValue {
+    private func put(
+        _ request: APIRequest,
+        _ terms: Terms,
+        canStartOver: Bool,
+        body: () -> HTTPClientRequest.Body
+    ) async throws -> JSONValue {
         guard (terms.contentType + (terms.ifMatch ?? "")).utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
             throw ClientFailure.usage("Expected nothing but ASCII in a content type and an ETag")
         }
+        var request = request
+        request.ifMatch = terms.ifMatch
+        // A sound node may wait a minute for the disks of the others.
+        request.timeout *= 3
         var fields = [("content-type", terms.contentType)]
         if let metadata = terms.metadata { fields.append(("thalweg-metadata", Self.ascii(metadata))) }
-        if let key = terms.ifMatch { fields.append(("if-match", "\"\(key.filter { $0 != "\"" })\"")) }
         if !terms.overwrites { fields.append(("if-none-match", "*")) }
-        return try await self.connection.transfer(request, fields: fields, body: body) { response in
-            try JSONText.parse(Array(try await response.body.collect(upTo: 1 << 20).readableBytesView))
-        }
+        return try await self.connection.transfer(
+            request,
+            fields: fields,
+            watch: self.watch,
+            body: { body() },
+            canStartOver: { canStartOver },
+            read: { try JSONText.parse(Array(try await $0.body.collect(upTo: 1 << 20).readableBytesView)) }
+        )
     }
 
     /// - Parameter write: takes the content piece by piece; may block.
@@ -116,20 +162,33 @@ final class ObjectTransfer: Sendable {
     )
         async throws
     {
-        try await self.connection.transfer(request, fields: fields) { response in
-            self.bytes.withLock { $0 = (0, response.headers.first(name: "content-length").flatMap { Int($0) }) }
-            var pending: [UInt8] = []
-            func flush() async throws {
-                let piece = exchange(&pending, with: [])
-                try await onOwnThread { try write(piece) }
-                self.bytes.withLock { $0.done += piece.count }
-            }
-            for try await piece in response.body {
-                piece.withUnsafeReadableBytes { pending += $0.assumingMemoryBound(to: UInt8.self) }
-                if pending.count >= Self.pieceBytes { try await flush() }
-            }
-            try await flush()
+        try await self.connection.transfer(
+            request,
+            fields: fields,
+            watch: self.watch,
+            body: { nil },
+            canStartOver: { self.bytes.withLock { $0.done == 0 } },
+            read: { try await self.receive($0, write) }
+        )
+    }
+
+    private func receive(
+        _ response: HTTPClientResponse,
+        _ write: @escaping @Sendable ([UInt8]) throws -> Void
+    ) async throws {
+        self.bytes.withLock { $0 = (0, response.headers.first(name: "content-length").flatMap { Int($0) }) }
+        var pending: [UInt8] = []
+        func flush() async throws {
+            let piece = exchange(&pending, with: [])
+            try await self.watch.excusing { try await onOwnThread { try write(piece) } }
+            self.bytes.withLock { $0.done += piece.count }
         }
+        for try await piece in response.body {
+            self.watch.noteProgress()
+            piece.withUnsafeReadableBytes { pending += $0.assumingMemoryBound(to: UInt8.self) }
+            if pending.count >= Self.pieceBytes { try await flush() }
+        }
+        try await flush()
     }
 
     /// JSON that a header field can carry.
@@ -140,18 +199,17 @@ final class ObjectTransfer: Sendable {
         }.joined()
     }
 
-    /// Nil for what is no regular file.
-    private static func facts(_ descriptor: Int32) -> (size: Int, seconds: Int, nanoseconds: Int)? {
-        var facts = stat()
-        guard fstat(descriptor, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { return nil }
-        return (facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec)
-    }
-
-    private static func read(_ descriptor: Int32) throws -> ByteBuffer {
+    /// - Parameter offset: nil for a pipe.
+    private static func read(_ descriptor: Int32, at offset: Int?) throws -> ByteBuffer {
         var piece = ByteBuffer()
         try piece.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.pieceBytes) { space in
             while true {
-                let count = Glibc.read(descriptor, space.baseAddress, Self.pieceBytes)
+                let count: Int =
+                    if let offset {
+                        pread(descriptor, space.baseAddress, Self.pieceBytes, offset)
+                    } else {
+                        Glibc.read(descriptor, space.baseAddress, Self.pieceBytes)
+                    }
                 if count >= 0 { return count }
                 guard errno == EINTR else {
                     throw ClientFailure.usage("cannot read: \(SystemText.description(of: errno))")

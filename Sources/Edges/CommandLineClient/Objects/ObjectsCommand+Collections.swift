@@ -121,6 +121,8 @@ extension ObjectsCommand {
                     root: APIRequest.ownRoot
                 )
                 (search.isDescending, search.tenantID) = (self.isDescending, session.connection.tenant)
+                // With 256 KiB in each, a page stays below what the client reads of an answer.
+                search.itemsAtOnce = 200
                 for member in try JSONText.object(Array(self.filter.utf8), from: "--filter").objectValue?.members ?? []
                 {
                     search.filter[member.key] = member.value

@@ -85,13 +85,15 @@ struct ObjectsCommand: AsyncParsableCommand {
                 let descriptor = isPiped ? dup(STDIN_FILENO) : open(self.file, O_RDONLY | O_CLOEXEC)
                 guard descriptor >= 0 else { throw ClientFailure.file("read", self.file) }
                 defer { close(descriptor) }
-                let request = address.request(
+                var request = address.request(
                     .put,
                     query: [
                         "timeToLive": self.timeToLive.map { "\($0.milliseconds)" },
                         "fileName": isPiped ? nil : self.file.split(separator: "/").last.map(String.init),
                     ]
                 )
+                // Lets another node take over when one falls silent, without a second version.
+                request.idempotencyKey = "put:\(UInt64.random(in: 0...UInt64.max))"
                 let transfer = ObjectTransfer(session.connection)
                 let stored = try await session.withProgress({ "sent \(transfer.progress)" }) {
                     try await transfer.put(request, terms, from: descriptor)
@@ -139,33 +141,27 @@ struct ObjectsCommand: AsyncParsableCommand {
             try await self.common.perform { session in
                 let request = try ObjectsCommand.address(self.object, in: session)
                     .request(.get, query: ["version": self.version.map { String($0) }])
-                guard let output else {
-                    return try await self.fetch(request, into: STDOUT_FILENO, "the output", session)
+                let fields = self.range.map { [("range", "bytes=\($0)")] } ?? []
+                guard let output = self.output, !OutputFile.isStandardOutput(output) else {
+                    return try await Self.fetch(request, fields, into: STDOUT_FILENO, "the output", session)
                 }
-                var facts = stat()
-                // A device or a pipe must not be replaced by a file.
-                let isPlain = stat(output, &facts) != 0 || facts.st_mode & S_IFMT == S_IFREG
-                let draft = isPlain ? "\(output).\(getpid()).part" : output
-                let descriptor = open(draft, O_WRONLY | O_CLOEXEC | (isPlain ? O_CREAT | O_EXCL : 0), 0o666)
-                guard descriptor >= 0 else { throw ClientFailure.file("write", output) }
-                defer {
-                    close(descriptor)
-                    if isPlain { unlink(draft) }
-                }
-                try await self.fetch(request, into: descriptor, output, session)
-                guard !isPlain || rename(draft, output) == 0 else { throw ClientFailure.file("write", output) }
+                try await OutputFile.fill(output) { try await Self.fetch(request, fields, into: $0, output, session) }
                 try session.show(JSONFields(texts: ["path": output]).value) {
                     [TerminalText.sanitized("wrote \(output)")]
                 }
             }
         }
 
-        private func fetch(_ request: APIRequest, into descriptor: Int32, _ name: String, _ session: Session)
-            async throws
-        {
+        private static func fetch(
+            _ request: APIRequest,
+            _ fields: [(String, String)],
+            into descriptor: Int32,
+            _ name: String,
+            _ session: Session
+        ) async throws {
             let transfer = ObjectTransfer(session.connection)
             try await session.withProgress({ "got \(transfer.progress)" }, isQuiet: isatty(descriptor) == 1) {
-                try await transfer.get(request, fields: self.range.map { [("range", "bytes=\($0)")] } ?? []) { piece in
+                try await transfer.get(request, fields: fields) { piece in
                     var rest = piece[...]
                     while !rest.isEmpty {
                         let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
@@ -232,7 +228,8 @@ struct ObjectsCommand: AsyncParsableCommand {
 }
 
 extension ClientFailure {
-    fileprivate static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> ClientFailure {
+    /// What the system did not do to a file that the user has named.
+    static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> ClientFailure {
         .usage("cannot \(verb) \(path): \(SystemText.description(of: number))")
     }
 }

@@ -29,7 +29,9 @@ struct APIRequest: Equatable, Sendable {
     var body: Body = .none
     /// A repetition of the request under the same key is answered, not executed again.
     var idempotencyKey: String? = nil
-    /// How long the answer may take before its fate is called unknown.
+    /// The ETag that the latest version of an object must have.
+    var ifMatch: String? = nil
+    /// How long the answer may take before its fate is called unknown; for a transfer, how long nothing may move.
     var timeout: Duration = .seconds(30)
 
     /// In place of the connection's.

@@ -17,6 +17,8 @@ struct SearchRequest: Equatable, Sendable {
     var root = APIRequest.standardRoot
     /// For searches that take it as a query parameter.
     var tenantID: String? = nil
+    /// The most that a list asks for at once; less where items are large.
+    var itemsAtOnce = SearchRequest.pageLimit
 
     /// The request for one page of at most `limit` items behind `cursor` (nil: the first page).
     func page(limit: Int, after cursor: String? = nil) -> APIRequest {

@@ -12,7 +12,7 @@ struct ClientFailure: Error, Equatable, Sendable {
         case unknown = 4
         /// Standard output was closed by its reader.
         case outputClosed = 141
-        /// Ended by a second interrupt.
+        /// Ended by an interrupt.
         case interrupted = 130
     }
 

@@ -25,3 +25,19 @@ struct RetryDelay: Equatable, Sendable {
         return full / 2 + full * (share / 2)
     }
 }
+
+/// The attempts of one request that is answered 503.
+struct RequestRetries {
+    private var attempt = 1
+    private let deadline = ContinuousClock.now + RetryDelay.requestTimeLimit
+
+    /// Waits until the next attempt is due; false at once if there is to be none.
+    mutating func waitForNext() async throws -> Bool {
+        // A few times in any case: the time may have passed because this machine is busy.
+        let isTimeLeft = self.attempt < 3 || ContinuousClock.now < self.deadline
+        guard self.attempt < RetryDelay.requestAttemptLimit, isTimeLeft else { return false }
+        try await Task.sleep(for: RetryDelay.request.wait(after: self.attempt, jitter: Double.random(in: 0..<1)))
+        self.attempt += 1
+        return true
+    }
+}

@@ -62,21 +62,13 @@ struct ServerConnection: Sendable {
 
     /// The same for an answer of any kind.
     func response(to request: APIRequest) async throws -> ServerResponse {
-        var attempt = 1
-        let deadline = ContinuousClock.now + RetryDelay.requestTimeLimit
+        var retries = RequestRetries()
         while true {
             let response = try await self.exchange(request)
             switch ResponseJudgement(response, to: request) {
             case .success: return response
             case .failure(let failure): throw failure
-            case .retry(let failure):
-                // A few times in any case: the time may have passed because this machine is busy.
-                let isTimeLeft = attempt < 3 || ContinuousClock.now < deadline
-                let isWorthwhile = attempt < RetryDelay.requestAttemptLimit && isTimeLeft
-                guard isWorthwhile else { throw failure }
-                let jitter = Double.random(in: 0..<1)
-                try await Task.sleep(for: RetryDelay.request.wait(after: attempt, jitter: jitter))
-                attempt += 1
+            case .retry(let failure): guard try await retries.waitForNext() else { throw failure }
             }
         }
     }
@@ -130,32 +122,52 @@ struct ServerConnection: Sendable {
         }
     }
 
-    /// Sends a request whose body, or whose answer's, may be too large for memory. The next node is asked only if
-    /// nothing was sent.
+    /// Sends a request whose body, or whose answer's, may be too large for memory. It is sent again after a 503. The
+    /// next node is asked if nothing was sent, if the request only reads, or if it has an idempotency key.
     ///
-    /// - Parameter read: takes an answer that is a success.
-    func transfer<Value>(
+    /// - Parameters:
+    ///   - watch: is told of progress by the body and by `read`.
+    ///   - body: is made anew for each attempt.
+    ///   - canStartOver: false if what has been read or written cannot be taken back.
+    ///   - read: takes an answer that is a success.
+    func transfer<Value: Sendable>(
         _ request: APIRequest,
-        fields: [(String, String)] = [],
-        body: HTTPClientRequest.Body? = nil,
-        read: (HTTPClientResponse) async throws -> Value
+        fields: [(String, String)],
+        watch: IdleWatch,
+        body: () -> HTTPClientRequest.Body?,
+        canStartOver: () -> Bool,
+        read: @escaping @Sendable (HTTPClientResponse) async throws -> Value
     ) async throws -> Value {
-        var untried = self.servers.inTurn
+        var (untried, retries) = (self.servers.inTurn, RequestRetries())
+        // Once an attempt may have been executed, no later one can say that nothing was changed.
+        var doubt: ClientFailure?
         while true {
             let address = untried.removeFirst()
             var encoded = self.encoded(request, for: address)
             encoded.headers.add(contentsOf: fields)
-            encoded.body = body
-            do {
+            encoded.body = body()
+            let attempt: @Sendable () async throws -> Value = { [encoded] in
                 let response = try await self.client.execute(encoded, timeout: .hours(24))
+                watch.noteProgress()
                 if (200..<300).contains(response.status.code) { return try await read(response) }
-                if response.status == .serviceUnavailable { self.servers.leave(address) }
                 let text = Array(try await response.body.collect(upTo: 1 << 20).readableBytesView)
                 throw Problem(ServerResponse(status: Int(response.status.code), body: text)).failure(for: request)
-            } catch  where !(error is ClientFailure || error is JobFailure || Task.isCancelled) {
-                let problem = TransportProblem(error)
+            }
+            do {
+                return try await race(attempt) { try await watch.expire(after: request.timeout) }
+            } catch let failure as ClientFailure {
+                guard let status = failure.status else { throw doubt ?? failure }
+                guard status == 503 else { throw failure }
                 self.servers.leave(address)
-                guard problem.isUnsent, !untried.isEmpty else { throw problem.failure(for: request, at: address) }
+                guard canStartOver(), try await retries.waitForNext() else { throw doubt ?? failure }
+                untried = self.servers.inTurn
+            } catch  where !(error is JobFailure || Task.isCancelled) {
+                let problem = error as? TransportProblem ?? TransportProblem(error)
+                let failure = problem.failure(for: request, at: address)
+                self.servers.leave(address)
+                if !problem.isUnsent, !request.isRead { doubt = failure }
+                let isRepeatable = (request.isRead || request.idempotencyKey != nil) && canStartOver()
+                guard problem.isUnsent || isRepeatable, !untried.isEmpty else { throw doubt ?? failure }
             }
         }
     }
@@ -171,6 +183,7 @@ struct ServerConnection: Sendable {
             result.headers.add(name: "authorization", value: value)
         }
         if let key = request.idempotencyKey { result.headers.add(name: "idempotency-key", value: key) }
+        if let tag = request.ifMatch { result.headers.add(name: "if-match", value: "\"\(tag.filter { $0 != "\"" })\"") }
         switch request.body {
         case .none: break
         case .json(let value):
