@@ -92,4 +92,33 @@ import Testing
             #expect(pages.count == 2 && seen == names)
         }
     }
+
+    @Test func `a page of files has nothing that the loop has made, and all that was only changed`() async throws {
+        try await Workbench.with { bench async throws in
+            for name in (1_001...1_500).map({ "a\($0).csv" }) + ["b.csv", "z.csv"] { try bench.write(name, "") }
+            let source = #""action":"files","path":"\#(bench.folder)","pattern":"*.csv""#
+            let pages = try await Self.pages(source, bench)
+            try #require(pages.count == 2)
+
+            try await bench.run("file", #"{"action":"move","path":"a1001.csv","to":"done-a1001.csv"}"#)
+            try bench.write("b.csv", "changed")
+
+            #expect(try await Self.items(source, pages[1], bench).map { $0.text("name") } == ["b.csv", "z.csv"])
+        }
+    }
+
+    @Test func `a name that is not UTF-8 fails the jobs that would have left it out`() async throws {
+        try await Workbench.with { bench async throws in
+            let command = ["sh", "-c", #"mkdir $0/in && touch "$0/in/$(printf 'caf\351.csv')""#, bench.folder]
+            try await onOwnThread { _ = try CommandResult.require(command) }
+            // The usual way of tidying up goes by names, too.
+            defer { _ = try? CommandResult.require(["rm", "-r", "\(bench.folder)/in"]) }
+
+            for action in [#""files""#, #""list""#, #""files","pattern":"*.csv""#] {
+                let failure = try await bench.failure("file", #"{"path":"in","action":\#(action)}"#)
+                #expect(failure.description.hasPrefix("BAD_CONTENT: Expected names in UTF-8"))
+            }
+            #expect(try await Self.pages(#""action":"files","path":"in","pattern":"*.txt""#, bench).isEmpty)
+        }
+    }
 }

@@ -323,6 +323,44 @@ import Testing
         }
     }
 
+    @Test func `the jobs that read a file have their own time-out, and are named in its errors`() throws {
+        try scenario { engine in
+            _ = try engine.run(
+                bundle: """
+                    defaults: {timeout: 30s}
+                    steps: [{id: all, each: {rowsOf: a.csv, timeout: 1h}, steps: [job: price]}]
+                    onError: [{job: regret, with: {at: =error.step}}]
+                    """
+            )
+
+            let scan = try engine.job("thalweg:file")
+            #expect(String(decoding: scan.customHeaders, as: UTF8.self) == #"{"timeout":"PT3600S"}"#)
+            try engine.spoil(scan)
+
+            #expect(try engine.answer("regret") == ["at": #""all.open""#])
+        }
+    }
+
+    @Test func `no more is alive in the last page of a file than in the first`() throws {
+        try scenario { engine in
+            let run = try engine.run(bundle: "steps: [{each: {rowsOf: a.csv}, concurrency: 4, steps: [job: price]}]")
+            let pages = (0..<8).map { #"{"before":\#($0 * 8)}"# }.joined(separator: ",")
+            try engine.answer("thalweg:file", ["result": #"{"pages":[\#(pages)]}"#])
+            var alive: Set<[String]> = []
+
+            for _ in 0..<8 {
+                try engine.answer("thalweg:file", ["result": #"{"items":[1,2,3,4,5,6,7,8]}"#])
+                alive.insert(try (engine.active(run) + engine.offered()).sorted())
+                for _ in 0..<2 {
+                    for job in try engine.activate("price") { try engine.complete(job.key) }
+                }
+            }
+
+            #expect(alive.count == 1)
+            #expect(try engine.instanceState(run) == .completed)
+        }
+    }
+
     @Test func `a bounded loop goes on after its run was suspended`() throws {
         try scenario { engine in
             let run = try engine.run(bundle: "steps: [{each: [1, 2, 3, 4, 5], concurrency: 2, steps: [wait: 1m]}]")

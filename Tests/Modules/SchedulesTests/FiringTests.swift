@@ -92,6 +92,19 @@ import Testing
         #expect(try world.schedule.progress.nextRunAt == world.now + 300_000)
     }
 
+    @Test func `a clock that jumps back fires nothing again`() throws {
+        try world.save(Self.minutely, of: "quick")
+        try world.pass(seconds: 150)
+
+        try world.jump(seconds: -3_600)
+        world.changeLeader()
+        try world.pass(seconds: 3_600)
+        #expect(world.started.count == 2)
+        try world.pass(seconds: 60)
+
+        #expect(try world.story == ["12:01 completed", "12:02 completed", "12:03 completed"])
+    }
+
     @Test func `a short delay is no outage`() throws {
         try world.save(#""every":"PT1S","timeZone":"UTC","misfire":"none""#, of: "quick")
 

@@ -127,6 +127,7 @@ import Testing
         }
     }
 
+    /// With `THALWEG_LONG_FREEZE=1` the node stays frozen for a minute.
     @Test(arguments: ["freezes", "jumps ahead"])
     func `when the node freezes or its time jumps, the old attempt is killed and the new one counts`(fault: String)
         async throws
@@ -142,6 +143,9 @@ import Testing
                 try await user.call("PUT", "/v2/clock", #"{"timestamp":\#(tomorrow)}"#)
             }
             try await untilGone(daemon)
+            if fault == "freezes", ProcessInfo.processInfo.environment["THALWEG_LONG_FREEZE"] == "1" {
+                try await Task.sleep(for: .seconds(60))
+            }
             user.server.process?.signal(SIGCONT)
 
             #expect(try await user.outcome(of: instance).text("output") == "again")
@@ -283,6 +287,27 @@ import Testing
             #expect(
                 try #require(try await user.outcome(of: waiter).integer("token")) > #require(first.integer("token"))
             )
+        }
+    }
+
+    @Test func `a bundle works on each file of a folder that fits its pattern`() async throws {
+        try await TestServer.with { server in
+            let (files, path) = ("\(server.folder)/files", "\(server.folder)/sweep.bundle.yaml")
+            try Files.makeFolder("\(files)/in")
+            for name in ["a.csv", "b.txt", "z.csv"] { try Files.write([], to: "\(files)/in/\(name)") }
+            let bundle = """
+                name: sweep
+                steps:
+                  - each: {filesIn: in, pattern: "*.csv"}
+                    steps:
+                      - file: {action: move, path: =item.path, to: "in/done-${{ item.name }}"}
+                """
+            try Files.write(bundle.utf8, to: path)
+            try await server.start(["--runner", "--runner-allow-folder", files])
+
+            try await Account(server).client("bundle", "run", path)
+
+            #expect(Files.names(in: "\(files)/in") == ["b.txt", "done-a.csv", "done-z.csv"])
         }
     }
 

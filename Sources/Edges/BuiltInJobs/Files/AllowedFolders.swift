@@ -80,7 +80,7 @@ struct FilePlace: Sendable {
         )
     }
 
-    /// What is in this folder, by name.
+    /// What is in this folder, by name. A wanted name that is not UTF-8 is a failure, since no path could name it.
     func children(limit: Int, where isWanted: (String) -> Bool = { _ in true }) throws -> [FilePlace] {
         let own = try openFolder()
         guard let listing = fdopendir(fcntl(own.number, F_DUPFD_CLOEXEC, 0)) else {
@@ -89,10 +89,17 @@ struct FilePlace: Sendable {
         defer { closedir(listing) }
         var names: [String] = []
         while let entry = readdir(listing) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
+            let (name, isText) = withUnsafePointer(to: &entry.pointee.d_name) {
+                $0.withMemoryRebound(to: CChar.self, capacity: 256) {
+                    (String(cString: $0), String(validatingCString: $0) != nil)
+                }
             }
             guard name != ".", name != "..", isWanted(name) else { continue }
+            guard isText else {
+                throw JobFailure.badContent(
+                    "Expected names in UTF-8 in \(quoted(path)), but got \(quoted(name)); rename it"
+                )
+            }
             guard names.count < limit else {
                 throw JobFailure.tooLarge("\(quoted(path)) has more than \(limit) entries")
             }

@@ -1,5 +1,7 @@
 import FEEL
+import Foundation
 import Glibc
+import Hashing
 import JSON
 
 /// The actions `rows` and `files`, which loops are made of (decision 166). Without `page` they find the pages; with one
@@ -10,6 +12,8 @@ extension FileJob {
     private static let pageBytes = 256 << 10
     private static let pageLimit = 30_000
     private static let fileLimit = 200_000
+    /// The marks of the most files still fit into a result.
+    private static let markBytes = 6
 
     func rows(zones: any TimeZoneRules, _ bookmarks: RowBookmarks) throws -> JSONValue {
         let (file, rules) = (try FileSource(place("path")), try RowRules(with, zones: zones))
@@ -32,8 +36,7 @@ extension FileJob {
             return try pages(stamp: file.stamp) { try next(rows) }
         }
         guard try page.text("stamp") == file.stamp else {
-            let text =
-                "\(quoted(file.path)) has changed since the loop began; put it back as it was, or start a new run"
+            let text = "\(quoted(file.path)) has changed since the loop began; cancel this run and start a new one"
             throw JobFailure("CHANGED", text, isFinal: true)
         }
         let before = try page.integer("before", in: 0...Int.max) ?? 0
@@ -66,19 +69,36 @@ extension FileJob {
         }
     }
 
-    /// A page is a range of names, so the steps of a loop may move or delete their files.
+    /// A page is a range of names with a mark of each, so the steps of a loop may move, delete and add files: only what
+    /// was there at first is an item.
     func files() throws -> JSONValue {
-        if let page = try with.object("page", names: "before first last") {
+        if let page = try with.object("page", names: "before first last marks") {
             let (first, last) = (try page.required("first"), try page.required("last"))
-            return JSONValue(members: ["items": try listed { first <= $0 && $0 <= last }])
+            let marks = try Self.marks(of: page)
+            let items = try listed { first <= $0 && $0 <= last && marks?.contains(Self.mark($0)) != false }
+            return JSONValue(members: ["items": items])
         }
         let names = try matching(limit: Self.fileLimit).filter { $0.facts?.kind == S_IFREG }.map(\.name)
-        let pages = stride(from: 0, to: names.count, by: Self.pageItems).map { start in
-            JSONValue(members: [
-                "before": .count(start), "first": .string(names[start]),
-                "last": .string(names[min(start + Self.pageItems, names.count) - 1]),
+        let pages = stride(from: 0, to: names.count, by: Self.pageItems).map { start -> JSONValue in
+            let end = min(start + Self.pageItems, names.count)
+            let marks: [UInt8] = names[start..<end].flatMap(Self.mark)
+            return JSONValue(members: [
+                "before": .count(start), "first": .string(names[start]), "last": .string(names[end - 1]),
+                "marks": .string(Data(marks).base64EncodedString()),
             ])
         }
         return JSONValue(members: ["count": .count(names.count), "pages": .array(pages)])
+    }
+
+    private static func mark(_ name: String) -> [UInt8] { Array(Digest.of(Array(name.utf8)).prefix(markBytes)) }
+
+    /// Nil for a page that has none, which stands for its whole range.
+    private static func marks(of page: JobArguments) throws -> Set<[UInt8]>? {
+        guard let text = try page.text("marks") else { return nil }
+        guard let data = Data(base64Encoded: text), data.count.isMultiple(of: markBytes) else {
+            throw page.mismatch("marks", expected: "the marks of a page")
+        }
+        let bytes = [UInt8](data)
+        return Set(stride(from: 0, to: bytes.count, by: markBytes).map { Array(bytes[$0..<$0 + markBytes]) })
     }
 }

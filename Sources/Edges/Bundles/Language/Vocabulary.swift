@@ -109,6 +109,7 @@ enum Vocabulary {
             Field("filesIn", .text, "The path of a folder.", group: "source"),
             Field("pattern", .text, "With filesIn: only names like this."),
             Field("runner", .pattern(.label), "Only runners with this label read it."), Self.retry,
+            Field("timeout", .duration, "Of one attempt to read it."),
         ]
             + Compiler.rowOptions.map { Field($0, .anything, "With rowsOf: as for the job 'transform'.") }
     )
