@@ -161,6 +161,7 @@ extension Replica {
             noteDue(event)
             if let notice = event.notice { notices.append(notice) }
         }
+        noteCatchingUp()
         try release(batch.outcome)
         try pay(batch.outcome.charges, allowances: batch.outcome.allowances)
         if !notices.isEmpty { try take(notices) }
@@ -174,8 +175,6 @@ extension Replica {
         case .at(let time): due = time
         case .now: due = .min
         case .nowWhereWorkRests where budget.isAnyResting: due = .min
-        // Workers may have caught up with a chain that was ahead of them.
-        case _ where isHoldingBack: due = .min
         case .nowWhereWorkRests, nil: return
         }
         switch nextDue {

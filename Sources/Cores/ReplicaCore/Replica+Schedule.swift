@@ -36,6 +36,16 @@ extension Replica {
     private static var continuationPage: Int { 256 }
     private static var continuationPages: Int { 16 }
     private static var continuationsPerLook: Int { 16 }
+    /// Any further ones that are held back wait for their turn.
+    private static var watchedContinuations: Int { 8 }
+
+    /// Has the next batch look for chains if workers have caught up with one. To look every time would ask every module
+    /// what is due, which is a twentieth of what a loop costs.
+    func noteCatchingUp() {
+        // The look itself deals with a state that cannot be read.
+        guard heldBack.contains(where: { (try? machine.isAhead($0, in: state)) != true }) else { return }
+        (heldBack, nextDue) = ([], .unknown)
+    }
 
     /// Looks for chains that may go on, from where the last look ended, one for each budget: so each payer comes in its
     /// turn, however many there are and however many pieces one has.
@@ -44,7 +54,7 @@ extension Replica {
         var hasWrapped = start == Key(0)
         var payers: Set<Payer> = []
         let isTurnOfThoseAhead = now >= nextTurnAhead
-        isHoldingBack = false
+        heldBack = []
         for _ in 0..<Self.continuationPages {
             let page = try machine.continuations(state, after: continuationCursor, limit: Self.continuationPage)
             for place in page {
@@ -55,7 +65,7 @@ extension Replica {
                 else { continue }
                 if try machine.isAhead(place, in: state) {
                     guard isTurnOfThoseAhead else {
-                        isHoldingBack = true
+                        if heldBack.count < Self.watchedContinuations { heldBack.append(place) }
                         continue
                     }
                     nextTurnAhead = now + limits.aheadMilliseconds

@@ -43,8 +43,8 @@ package final class Replica {
     var continuationCursor = Key(0)
     /// When those that are ahead of their work have their next turn.
     var nextTurnAhead: GroupTime = 0
-    /// Whether the last look has passed over one of them.
-    var isHoldingBack = false
+    /// The first of them that the last look has passed over.
+    var heldBack: [Continuation] = []
     /// When something is due; nil when it must be asked again.
     var nextDue: NextDue = .unknown
     /// The time given with the last inputs.

@@ -31,6 +31,9 @@ struct EngineCommand: ParsableCommand {
     @Option(help: "Items of a loop; may be given several times.")
     var loops = [1_000, 10_000, 100_000]
 
+    @Flag(help: "Let workers begin only when a loop has made all its jobs, as after their outage.")
+    var backlog = false
+
     func validate() throws {
         guard (1_000...10_000_000).contains(self.instances), !self.loops.isEmpty,
             self.loops.allSatisfy({ (10...1_000_000).contains($0) })
@@ -47,7 +50,8 @@ struct EngineCommand: ParsableCommand {
             try EngineMeasurement(
                 instances: self.instances / divisor,
                 loops: loops,
-                items: loops.last ?? 1
+                items: loops.last ?? 1,
+                hasBacklog: self.backlog
             ).run(parts, folder, &report)
         }
     }

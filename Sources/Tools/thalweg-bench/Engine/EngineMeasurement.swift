@@ -30,6 +30,8 @@ struct EngineMeasurement {
     /// Short loops are repeated until there were so many items, so that all are measured as long.
     let items: Int
     var kinds = LoopKind.allCases
+    /// Whether workers begin only when a loop has made all its jobs.
+    var hasBacklog = false
 
     func run(_ parts: [EnginePart], _ folder: TemporaryFolder, _ report: inout Report) throws {
         for part in EnginePart.allCases where parts.contains(part) {
@@ -118,7 +120,7 @@ struct EngineMeasurement {
             let work = try engine.measure {
                 for _ in 0..<rounds {
                     let key = try engine.start(kind.rawValue, self.list(count))
-                    try engine.goOn()
+                    if self.hasBacklog || !kind.hasJobs { try engine.goOn() }
                     if kind.hasJobs { try engine.workOff("work") }
                     if try engine.isActive(key) { throw BenchError("Expected a loop of \(count) items to end") }
                 }

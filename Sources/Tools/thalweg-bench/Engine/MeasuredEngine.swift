@@ -114,15 +114,19 @@ final class MeasuredEngine {
             )
             guard let jobs = try self.send(.activateJobs(command))?.activatedJobs, !jobs.isEmpty else { return count }
             for job in jobs { try self.send(.completeJob(job.key, variables: VariableDocument(), lease: nil)) }
-            try self.goOn()
+            try self.goOn(keepsPace: true)
             count += jobs.count
         }
     }
 
     /// Carries out stored chains until none is left.
-    func goOn() throws {
-        while let next = try self.instances.state.continuations(after: Key(0), limit: 1).first {
-            _ = try self.run(.scheduled(.continueSteps(next.key)), in: self.instances)
+    ///
+    /// - Parameter keepsPace: whether to stop at one that is ahead of its workers, as a leader does (decision 105).
+    func goOn(keepsPace: Bool = false) throws {
+        let (machine, state) = (self.instances.machine, self.instances.state)
+        while let next = try machine.continuations(state, after: Key(0), limit: 1).first {
+            if keepsPace, try machine.isAhead(next, in: state) { return }
+            _ = try self.run(.scheduled(next.command), in: self.instances)
         }
     }
 
