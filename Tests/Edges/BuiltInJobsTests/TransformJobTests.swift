@@ -99,6 +99,18 @@ import Testing
         }
     }
 
+    @Test func `a name that a row lacks is a fault, unless the schema has it`() async throws {
+        try await Workbench.with { bench async throws in
+            let with = #"{"from":{"rows":[{"net":1}]},"map":"[net, tax]""#
+
+            let failure = try await bench.failure("transform", with + "}")
+            let lenient = try await bench.run("transform", with + #","schema":{"tax":{"type":"number"}}}"#)
+
+            #expect(failure.description.hasPrefix("BAD_ROW: row 1: No variable found with name 'tax'"))
+            #expect(lenient["rows"].compact == "[[1,null]]")
+        }
+    }
+
     @Test func `expressions see dates, the index and variables`() async throws {
         try await Workbench.with { bench async throws in
             let rows = #""from":{"rows":[{"day":"2026-02-28"}]},"schema":{"day":{"type":"date"}}"#

@@ -2,6 +2,7 @@
 
 CAMUNDA_REST_ADDRESS names the server. For a login, set THALWEG_TOKEN, or CAMUNDA_AUTH_STRATEGY=BASIC with
 CAMUNDA_BASIC_AUTH_USERNAME and CAMUNDA_BASIC_AUTH_PASSWORD. CAMUNDA_MTLS_CA_PATH names your own certificate authority.
+With tenants, set CAMUNDA_TENANT_ID.
 """
 
 import asyncio

@@ -84,13 +84,19 @@ struct RowRules {
     {
         var environment = environment
         if expression.usesRandomness { environment.randomSeed = .random(in: .min ... .max) }
+        let (value, warnings): (FEELValue, [String])
         do {
             let result = try expression.evaluate(scope, environment: environment)
-            if let warning = result.warnings.first { warn(warning) }
-            return result.value
+            (value, warnings) = (result.value, result.warnings)
         } catch {
             throw Fault(text: error.description)
         }
+        // FEEL takes an unknown name for null, so a typo would empty a column or drop every row.
+        if let unknown = warnings.first(where: { $0.hasPrefix("No variable found") }) {
+            throw Fault(text: "\(unknown); correct it, or name it in 'schema' if rows may lack it")
+        }
+        if let warning = warnings.first { warn(warning) }
+        return value
     }
 
     private func typed(_ row: JSONValue) throws(Fault) -> JSONValue {

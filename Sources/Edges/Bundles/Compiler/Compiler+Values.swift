@@ -115,10 +115,20 @@ extension Compiler {
         let source = String(text.trimmed)
         var formula = Formula(source: "null")
         formula.isLiteral = false
+        guard let names = self.parsed(source, at: node)?.variableNames else { return formula }
+        self.checkVisible(names, in: source, at: node)
+        formula.names = Set(names)
+        let isPath = source.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" || $0 == "." }
+        // A comment at its end must not take the parenthesis with it.
+        formula.source = isPath ? source : source.contains("//") ? "(\(source)\n)" : "(\(source))"
+        return formula
+    }
+
+    /// Nil, with a finding, if it is no FEEL.
+    @discardableResult
+    mutating func parsed(_ source: String, at node: YAMLNode) -> FEELExpression? {
         do {
-            let names = try FEELExpression(source).variableNames
-            self.checkVisible(names, in: source, at: node)
-            formula.names = Set(names)
+            return try FEELExpression(source)
         } catch {
             let line = error.line > 1 ? "line \(error.line), " : ""
             self.findings.add(
@@ -128,12 +138,8 @@ extension Compiler {
                     + "but got \(shown(error.found, limit: 200)).",
                 advice: Self.habits.first { source.contains($0.sign) }?.advice ?? "Correct the expression."
             )
-            return formula
+            return nil
         }
-        let isPath = source.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" || $0 == "." }
-        // A comment at its end must not take the parenthesis with it.
-        formula.source = isPath ? source : source.contains("//") ? "(\(source)\n)" : "(\(source))"
-        return formula
     }
 
     /// A text with `${{ … }}` inside. A part without a value stops the run: a path with a hole in it can do harm.

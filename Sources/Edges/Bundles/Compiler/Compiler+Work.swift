@@ -53,6 +53,13 @@ extension Compiler {
                 advice: "Pass the value in 'arguments' and read \"$1\", or write the command as a list."
             )
         }
+        if job.kind == "transform" {
+            // These are texts here, which the runner reads as FEEL.
+            let checks = (node["schema"]?.entries ?? []).map { $0.value["check"] }
+            for case let text? in ["where", "map", "expression"].map({ node[$0] }) + checks where !text.isComputed {
+                if let source = text.value?.stringValue { self.parsed(source, at: text) }
+            }
+        }
         return self.builtIn(job.kind, with: Formula(entries: arguments), step, into: step.variable)
     }
 

@@ -41,8 +41,9 @@ struct BuiltInJob: Sendable {
         BuiltInJob(
             kind: "transform",
             about: "Converts, checks, filters and maps rows.",
-            arguments: Self.oneOf("from expression") + Self.optional("schema where map variables to maxErrors")
-                + [Self.choice("onError", "fail skip")]
+            arguments: Self.oneOf("from expression", shapes: ["from": Self.source])
+                + [Field("schema", Self.orExpression(.map(keys: nil, Self.rowField))), Field("to", Self.target)]
+                + Self.optional("where map variables maxErrors") + [Self.choice("onError", "fail skip")]
         ),
         BuiltInJob(
             kind: "object",
@@ -79,12 +80,21 @@ struct BuiltInJob: Sendable {
         ),
     ]
 
+    private static let rowFormat = Self.optional("format encoding delimiter header columns lineEnd element root")
+    private static let source = Self.orExpression(.object(Self.oneOf("file text rows") + Self.rowFormat))
+    private static let target = Self.orExpression(.object(Self.optional("file overwrite") + Self.rowFormat))
+    private static let rowField = Self.orExpression(
+        .object([Self.choice("type", "string number integer boolean date")] + Self.optional("required decimal check"))
+    )
+
+    private static func orExpression(_ shape: Shape) -> Shape { .either([shape, .pattern(.expression)]) }
+
     private static func optional(_ names: String) -> [Field] {
         names.split(separator: " ").map { Field(String($0), .anything) }
     }
 
-    private static func oneOf(_ names: String) -> [Field] {
-        names.split(separator: " ").map { Field(String($0), .anything, group: names) }
+    private static func oneOf(_ names: String, shapes: [String: Shape] = [:]) -> [Field] {
+        names.split(separator: " ").map { Field(String($0), shapes[String($0)] ?? .anything, group: names) }
     }
 
     private static func choice(_ name: String, _ words: String) -> Field {

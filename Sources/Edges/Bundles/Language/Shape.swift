@@ -86,6 +86,12 @@ struct TextPattern: Sendable {
         regularExpression: "^(([0-9]+([.][0-9]+)?(ms|s|m|h|d))+|[Pp][0-9.WDTHMSwdthms]+)$"
     ) { DurationText.milliseconds($0) != nil }
 
+    static let expression = TextPattern(
+        phrase: "keys with values, or an expression",
+        advice: "Write it like {key: value}, or begin it with '='.",
+        regularExpression: "^="
+    ) { $0.hasPrefix("=") }
+
     static let bundleName = Self.word("a name", "letters, digits, '-' and '_'", others: "_-", length: 128)
     static let label = Self.word("a label", "letters, digits, '.', '-' and '_'", others: "._-", length: 64)
 

@@ -11,8 +11,8 @@ struct BundleRunCommand: AsyncParsableCommand {
             A bundle that has changed gets a new version, which all later runs use. Further files are deployed with it.
 
             The run's key goes to standard output, followed by its outputs when it has completed. The steps are told \
-            on standard error. The exit code is 1 if the run stops at an incident or is cancelled. Ctrl-C does not \
-            end the run.
+            on standard error. The exit code is 1 if the run stops at an incident or is cancelled, and 4 if the \
+            server is lost meanwhile. Ctrl-C does not end the run.
 
             Examples:
               thalweg bundle run nightly.bundle.yaml --input day=2027-01-31
@@ -67,7 +67,13 @@ struct BundleRunCommand: AsyncParsableCommand {
             if self.isDetached || !session.isJSON { try session.show(started) { [key] } }
             if self.isDetached { return }
             var run = BundleRun(key: key, stepIDs: bundle.stepIDs, session: session)
-            try await run.follow()
+            do {
+                try await run.follow()
+            } catch let failure as ClientFailure where failure.code == .unavailable {
+                // That code would tell a script that it may start the run again.
+                let advice = "Run \(key) was started all the same; follow it with: thalweg instance \(key) --watch"
+                throw ClientFailure(code: .unknown, message: "\(failure.message)\n\(advice)", processInstanceKey: key)
+            }
         }
     }
 

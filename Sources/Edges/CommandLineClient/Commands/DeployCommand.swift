@@ -36,6 +36,12 @@ struct DeployCommand: AsyncParsableCommand {
                 try await session.connection.send(.deploy(form))
             }
             try session.show(answer) { Self.lines(answer, width: session.terminal.width) }
+            for name in Self.plainYAMLFiles(in: answer) {
+                Console.note(
+                    "\(TerminalText.sanitized(name)) was stored as a plain file. A bundle's name ends in .bundle.yaml; "
+                        + "schedules are set with 'thalweg schedules'."
+                )
+            }
         }
     }
 
@@ -54,6 +60,12 @@ struct DeployCommand: AsyncParsableCommand {
             files.append(MultipartForm.File(name: name, content: try read(path)))
         }
         return MultipartForm(files: files, tenantID: tenantID)
+    }
+
+    /// The files that were probably meant to be more than a resource.
+    static func plainYAMLFiles(in answer: JSONValue) -> [String] {
+        (answer.member("deployments")?.arrayValue ?? []).compactMap { $0.member("resource")?.text("resourceName") }
+            .filter { $0.hasSuffix(".yaml") || $0.hasSuffix(".yml") }
     }
 
     /// A table of what was deployed.

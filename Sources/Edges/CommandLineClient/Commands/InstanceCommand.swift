@@ -182,7 +182,10 @@ struct InstanceDetails: Equatable, Sendable {
         var lines = self.head(style: style)
         let tree = ElementTree(items: self.elements.items, parents: self.parents)
         lines += self.section("Elements", self.elements, tree.table(), width, style)
-        if let way = InstanceWaits.way(self.elements.items) {
+        if let way = InstanceWaits.way(
+            self.elements.items,
+            areAll: self.elements.items.count >= self.elements.totalItems
+        ) {
             lines += ["", style.strong("Way taken")] + TerminalText.indented(way, width)
         }
         let waits = self.waits.table(

@@ -21,6 +21,9 @@ struct InstanceWaits: Equatable, Sendable {
         waits += self.conditions.map { ($0.text("elementId"), "condition \($0.text("condition"))") }
         waits += jobs.filter { !["COMPLETED", "CANCELED"].contains($0.text("state")) }.map { item in
             let worker = item.text("deadline").isEmpty ? "" : item.text("worker")
+            guard item.digits("retries") != "0" else {
+                return (item.text("elementId"), "job \(item.text("type")) has no retries left; resolve its incident")
+            }
             let place = worker.isEmpty ? "no worker has it" : "with worker \(worker)"
             return (item.text("elementId"), "job \(item.text("type")), \(place), \(item.digits("retries")) retries")
         }
@@ -42,11 +45,11 @@ struct InstanceWaits: Equatable, Sendable {
     }
 
     /// The elements that were entered, in their order: what followed upon what.
-    static func way(_ elements: [JSONValue]) -> String? {
+    static func way(_ elements: [JSONValue], areAll: Bool = true) -> String? {
         guard elements.contains(where: { $0.text("state") != "ACTIVE" }) else { return nil }
         let ids = elements.map { $0.text("elementId") + ($0.text("state") == "TERMINATED" ? " (ended early)" : "") }
         let shown = ids.suffix(Self.wayLimit)
-        return (ids.count > shown.count ? "… → " : "") + shown.joined(separator: " → ")
+        return (ids.count > shown.count || !areAll ? "… → " : "") + shown.joined(separator: " → ")
     }
 
     private static let wayLimit = 50

@@ -102,7 +102,7 @@ extension Call {
         if self.request.header("If-Range") ?? tag == tag, let part = Self.range(self.request.header("Range"), of: size)
         {
             guard !part.isEmpty else {
-                let detail = "Expected a range within the object's \(size) bytes, but got another"
+                let detail = "Expected a range within the object's \(size) bytes, but got one outside of them"
                 response = Problem(status: 416, title: "RANGE_NOT_SATISFIABLE", detail: detail)
                     .response(path: String(self.request.target.path))
                 response.fields.append(("Content-Range", "bytes */\(size)"))
