@@ -28,7 +28,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "6:37c93ed6a16eac7a211ffe31d8e15a6f")
+        #expect(state.digest.description == "7:aea2644581a5ab0a095aea7a7b5d0fb3")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
