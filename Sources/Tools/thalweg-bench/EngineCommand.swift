@@ -34,11 +34,16 @@ struct EngineCommand: ParsableCommand {
     @Flag(help: "Let workers begin only when a loop has made all its jobs, as after their outage.")
     var backlog = false
 
+    @Option(help: "Rounds in which the lengths of loops take turns; the median is taken.")
+    var turns = 3
+
     func validate() throws {
         guard (1_000...10_000_000).contains(self.instances), !self.loops.isEmpty,
-            self.loops.allSatisfy({ (10...1_000_000).contains($0) })
+            self.loops.allSatisfy({ (10...1_000_000).contains($0) }), (1...100).contains(self.turns)
         else {
-            throw ValidationError("Expected 1,000 to 10,000,000 instances, and loops of 10 to 1,000,000 items")
+            throw ValidationError(
+                "Expected 1,000 to 10,000,000 instances, loops of 10 to 1,000,000 items, 1 to 100 turns"
+            )
         }
     }
 
@@ -51,7 +56,8 @@ struct EngineCommand: ParsableCommand {
                 instances: self.instances / divisor,
                 loops: loops,
                 items: loops.last ?? 1,
-                hasBacklog: self.backlog
+                hasBacklog: self.backlog,
+                turns: self.quick ? 1 : self.turns
             ).run(parts, folder, &report)
         }
     }

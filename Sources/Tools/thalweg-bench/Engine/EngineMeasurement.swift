@@ -32,6 +32,8 @@ struct EngineMeasurement {
     var kinds = LoopKind.allCases
     /// Whether workers begin only when a loop has made all its jobs.
     var hasBacklog = false
+    /// Rounds in which the lengths take turns; the median is taken.
+    var turns = 1
 
     func run(_ parts: [EnginePart], _ folder: TemporaryFolder, _ report: inout Report) throws {
         for part in EnginePart.allCases where parts.contains(part) {
@@ -113,30 +115,38 @@ struct EngineMeasurement {
         _ folder: TemporaryFolder,
         _ report: inout Report
     ) throws {
-        var costs: [Double] = []
-        for count in self.loops {
-            let engine = try self.engine(folder)
-            let rounds = max(1, self.items / count)
-            let work = try engine.measure {
-                for _ in 0..<rounds {
-                    let key = try engine.start(kind.rawValue, self.list(count))
-                    if self.hasBacklog || !kind.hasJobs { try engine.goOn() }
-                    if kind.hasJobs { try engine.workOff("work") }
-                    if try engine.isActive(key) { throw BenchError("Expected a loop of \(count) items to end") }
-                }
-            }
-            costs.append(work.seconds * 1e6 / Double(count * rounds))
+        let turns = try (0..<self.turns).map { _ in try self.loops.map { try self.run(kind, length: $0, folder) } }
+        for (place, count) in self.loops.enumerated() {
+            let results = turns.map { $0[place] }
             var measurement = Measurement(
                 id: "engine.loop.\(kind).\(count)",
                 title: "an item of a loop of \(count) \(kind.title)",
-                value: costs[costs.count - 1],
+                medianOf: results.map(\.cost),
                 unit: .microseconds
             )
-            self.addDetails(work, &measurement)
+            let middle = results.map(\.work).sorted { $0.longest < $1.longest }[results.count / 2]
+            self.addDetails(middle, &measurement)
             report.add(measurement)
-            self.add(work, "engine.loop.\(kind).\(count).longest", "longest input of it", &report)
+            self.add(middle, "engine.loop.\(kind).\(count).longest", "longest input of it", &report)
         }
-        LoopKind.addGrowth(of: [costs], id: "engine.loop.\(kind).growth", to: &report)
+        LoopKind.addGrowth(of: turns.map { $0.map(\.cost) }, id: "engine.loop.\(kind).growth", to: &report)
+    }
+
+    /// - Returns: with the microseconds for one item.
+    private func run(_ kind: LoopKind, length: Int, _ folder: TemporaryFolder) throws -> (
+        work: MeasuredEngine.Work, cost: Double
+    ) {
+        let engine = try self.engine(folder)
+        let rounds = max(1, self.items / length)
+        let work = try engine.measure {
+            for _ in 0..<rounds {
+                let key = try engine.start(kind.rawValue, self.list(length))
+                if self.hasBacklog || !kind.hasJobs { try engine.goOn() }
+                if kind.hasJobs { try engine.workOff("work") }
+                if try engine.isActive(key) { throw BenchError("Expected a loop of \(length) items to end") }
+            }
+        }
+        return (work, work.seconds * 1e6 / Double(length * rounds))
     }
 
     // MARK: Changes

@@ -112,22 +112,30 @@ final class MeasuredEngine {
                 fetchVariables: ["item"],
                 withLease: false
             )
-            guard let jobs = try self.send(.activateJobs(command))?.activatedJobs, !jobs.isEmpty else { return count }
+            guard let jobs = try self.send(.activateJobs(command))?.activatedJobs, !jobs.isEmpty else {
+                // A long loop has no job yet after its first input.
+                if try self.takeTurn(keepsPace: false) { continue } else { return count }
+            }
             for job in jobs { try self.send(.completeJob(job.key, variables: VariableDocument(), lease: nil)) }
-            try self.goOn(keepsPace: true)
+            while try self.takeTurn(keepsPace: true) {}
             count += jobs.count
         }
     }
 
     /// Carries out stored chains until none is left.
+    func goOn() throws { while try self.takeTurn(keepsPace: false) {} }
+
+    /// Gives the first stored chain a turn.
     ///
-    /// - Parameter keepsPace: whether to stop at one that is ahead of its workers, as a leader does (decision 105).
-    func goOn(keepsPace: Bool = false) throws {
+    /// - Parameter keepsPace: whether one that is ahead of its workers has to wait, as under a leader (decision 105).
+    /// - Returns: false if none had a turn.
+    private func takeTurn(keepsPace: Bool) throws -> Bool {
         let (machine, state) = (self.instances.machine, self.instances.state)
-        while let next = try machine.continuations(state, after: Key(0), limit: 1).first {
-            if keepsPace, try machine.isAhead(next, in: state) { return }
-            _ = try self.run(.scheduled(next.command), in: self.instances)
-        }
+        guard let next = try machine.continuations(state, after: Key(0), limit: 1).first,
+            try !(keepsPace && machine.isAhead(next, in: state))
+        else { return false }
+        _ = try self.run(.scheduled(next.command), in: self.instances)
+        return true
     }
 
     /// Does what a leader does by itself, as many at a time as it does, until nothing is due.
