@@ -15,6 +15,8 @@ struct Unsaved {
     var isStuck = false
     /// How many finished instances leave with the save that is under way; nil when none is.
     var leaving: Int?
+    /// Whether stored chains wait for that save.
+    var holdsChains = false
 
     var isUnderWay: Bool { leaving != nil }
 }
@@ -96,6 +98,7 @@ extension Replica {
     /// Ends the save that is under way, and waits for it if need be.
     func endSave() throws {
         guard let leaving = unsaved.leaving else { return }
+        if exchange(&unsaved.holdsChains, with: false) { nextDue = .unknown }
         unsaved.leaving = nil
         let hasSucceeded = try noteTrouble { try state.endSaving() }
         guard hasSucceeded else { return }

@@ -15,7 +15,9 @@ extension Replica {
     /// Things whose time has come take turns with the clients, only so many at a time.
     func queueDue(now: GroupTime) throws {
         guard isSomethingDue(now: now) else { return }
-        if !queue.hasContinuations { try queueContinuations(now: now) }
+        // Chains leave the last room to clients, who would otherwise wait for the save with them (decision 105).
+        if unsaved.isUnderWay, state.needsSavingSoon { unsaved.holdsChains = true }
+        if !queue.hasContinuations, !unsaved.holdsChains { try queueContinuations(now: now) }
         if !queue.hasDue {
             let limit = max(1, limits.duePerBatch / 2)
             // What is suspended must not hide what is not.

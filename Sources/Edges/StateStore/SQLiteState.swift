@@ -134,8 +134,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     }
 
     /// A state that is gone when it is released, for tests.
-    package static func inMemory() throws -> SQLiteState {
-        let options = StateOptions()
+    package static func inMemory(options: StateOptions = StateOptions()) throws -> SQLiteState {
         let database = try Database(
             path: ":memory:",
             options: DatabaseOptions(journal: .memory, synchronous: .off, cacheBytes: options.cacheBytes)
@@ -272,6 +271,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     package var needsSaving: Bool {
         changes.bytes >= options.unsavedBytes || changes.passedRows >= SQLiteState.mostPassedRows
     }
+
+    package var needsSavingSoon: Bool { changes.bytes >= options.unsavedBytes / 4 * 3 }
 
     /// Scans pass over so many rows of SQLite's before it is cheaper to save.
     private static let mostPassedRows = 5_000

@@ -94,6 +94,7 @@ package final class PlainState: TransactionalState {
     package var digest: StateDigest { digest(of: content) }
     package var savedDigest: StateDigest { digest(of: committed) }
     package let needsSaving = false
+    package let needsSavingSoon = false
 
     private func digest(of content: Content) -> StateDigest {
         var sum: UInt64 = 0

@@ -44,6 +44,7 @@ final class FailingState: TransactionalState, ScheduleReader {
     var digest: StateDigest { inner.digest }
     var savedDigest: StateDigest { inner.savedDigest }
     var needsSaving: Bool { inner.needsSaving }
+    var needsSavingSoon: Bool { inner.needsSavingSoon }
     func begin() throws { try inner.begin() }
     func setSavepoint() throws { try inner.setSavepoint() }
     func releaseSavepoint() throws { try inner.releaseSavepoint() }

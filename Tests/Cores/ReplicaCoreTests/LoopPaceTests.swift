@@ -63,6 +63,23 @@ import Testing
         #expect(try self.jobs(harness).count == 200)
     }
 
+    @Test func `a loop that outruns a save waits for it, and clients do not`() throws {
+        var limits = EngineLimits()
+        limits.stepsPerCommand = 2
+        let state = try SQLiteState.inMemory(options: StateOptions(unsavedBytes: 40_000))
+        let harness = try ReplicaHarness(state: state, engineLimits: limits)
+        try harness.define(Self.model)
+        harness.holdsSaving = true
+
+        try harness.submit(ReplicaHarness.create)
+
+        #expect(try self.jobs(harness).count < 200)
+        #expect(harness.jobs(try harness.submit(ReplicaHarness.activate()))?.count == 1)
+        harness.holdsSaving = false
+        try harness.step([.saved])
+        #expect(try self.jobs(harness).count == 200)
+    }
+
     @Test func `workers that catch up never wait for the loop`() throws {
         let harness = try self.begun()
 

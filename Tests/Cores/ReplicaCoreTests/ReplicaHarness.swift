@@ -49,6 +49,8 @@ final class ReplicaHarness {
     private(set) var quarantines: [QuarantineRecord] = []
     /// Whether log work stays undone until `finishPersisting`.
     var holdsPersisting = false
+    /// A save that begins meanwhile ends only with the input `.saved`.
+    var holdsSaving = false
     private var unpersisted: [StorageAppend] = []
     private var requestCount: UInt64 = 0
     /// So short that nothing else becomes due meanwhile.
@@ -112,7 +114,7 @@ final class ReplicaHarness {
             for action in actions {
                 switch action {
                 case .persist(let work): unpersisted.append(work)
-                case .save: inputs.append(.saved)
+                case .save: if !holdsSaving { inputs.append(.saved) }
                 case .send(let messages): outgoing += messages
                 case .answer(let id, let answer): answers[id] = answer
                 case .answerAgain(let id, let answer):

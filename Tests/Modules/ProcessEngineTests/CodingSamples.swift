@@ -509,7 +509,7 @@ enum CodingSamples {
         ("loopEnded", LoopEnded(key)),
         ("loopResultAdded", LoopResultAdded(LoopInstanceRecord(key: other, loopKey: key, position: 0, result: [52]))),
         ("loopClosed", LoopClosed(key: key)), ("loopAdvanced", LoopAdvanced(key: key, position: 7)),
-        ("adHocBegan", AdHocBegan(key: key)),
+        ("loopResultsJoined", LoopResultsJoined(key: key, limit: 250)), ("adHocBegan", AdHocBegan(key: key)),
         (
             "compensationKept",
             CompensationKept(

@@ -55,6 +55,26 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func `results share rows while a long loop runs, and keep their order`(
+        isShuffled: Bool
+    ) throws {
+        try scenario("multi-instance", limits: Self.limits(rows: 16)) { engine in
+            let items = "[\((0..<70).map(String.init).joined(separator: ","))]"
+            let instance = try engine.start("each", ["items": items, "key": "1"])
+            let jobs = try Self.jobs(engine, by: "item")
+
+            // The one that is left open lies among those that are joined.
+            for item in (0..<70).map({ isShuffled ? $0 * 29 % 70 : $0 }) where item != 5 {
+                try engine.complete(#require(jobs["\(item)"]), ["result": "\(item)"])
+            }
+            #expect(try StateDump.count("loop_instance", engine.state) < (isShuffled ? 70 : 35))
+            try engine.complete(#require(jobs["5"]), ["result": "5"])
+
+            #expect(try engine.variables(of: instance)["results"] == items)
+            try Self.expectNoRows(engine)
+        }
+    }
+
     @Test func `an empty collection completes the activity at once with an empty list`() throws {
         try scenario("multi-instance") { engine in
             let instance = try engine.start("each", ["items": "[]", "key": "1"])

@@ -22,6 +22,8 @@ package protocol TransactionalState: GroupState {
     var savedDigest: StateDigest { get }
     /// Whether so much is in memory alone that it ought to be saved.
     var needsSaving: Bool { get }
+    /// Whether three quarters of that are reached.
+    var needsSavingSoon: Bool { get }
     /// Keeps what was changed before. From here on changes belong to a batch that is open, and can be taken back.
     func begin() throws
     /// Opens another batch over those that are open.

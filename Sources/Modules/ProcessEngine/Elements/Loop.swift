@@ -169,6 +169,12 @@ extension Execution {
         if let output = definition.output {
             completion.result = VariableConversion.json(of: try evaluate(output.element, in: active, chain: chain))
             try checkResult(completion.result, addedTo: loop, of: active)
+            // The first ones wait a while, since workers finish in no strict order.
+            let rows = Int32(environment.limits.loopRowsPerStep)
+            let length = max(2, rows / 4)
+            if loop.completed >= rows, loop.completed.isMultiple(of: length) {
+                pass.joining = LoopResultsJoined(key: scope, limit: length)
+            }
         }
         pass.completion = completion
         if case .condition(let condition?, _, _) = definition.repetition {
@@ -216,6 +222,7 @@ extension Execution {
     /// Says what an inner instance gives to what holds it.
     func note(_ pass: LoopPass) throws {
         if let completion = pass.completion { try emit(completion) }
+        if let joining = pass.joining { try emit(joining) }
         if let added = pass.added { try emit(LoopResultAdded(added)) }
         // Before the instance is left: what is caught at the loop's border is still waited for.
         for throwEvent in pass.events { try throwEvent() }
@@ -289,6 +296,7 @@ struct LoopPass {
     /// What holds it.
     var loop: Key
     var completion: LoopInstanceCompleted?
+    var joining: LoopResultsJoined?
     /// A result that has no place of its own.
     var added: LoopInstanceRecord?
     /// Whether the loop ends with it, whatever is left to do.

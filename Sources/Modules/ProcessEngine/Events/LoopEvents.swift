@@ -4,6 +4,7 @@ extension EngineEvents {
     static let loops: [any EventKind.Type] = [
         LoopBegan.self, LoopItemsStored.self, LoopInstanceCreated.self, LoopInstanceCompleted.self,
         LoopRowsRemoved.self, LoopEnded.self, LoopResultAdded.self, LoopClosed.self, LoopAdvanced.self, AdHocBegan.self,
+        LoopResultsJoined.self,
     ]
 }
 
@@ -85,6 +86,32 @@ package struct LoopInstanceCompleted: EventKind, FieldCoded {
         }
         let instances = state.rows(LoopInstanceRecord.self)
         if result.isEmpty { try instances.remove(key) } else { try instances.update(key) { $0.result = result } }
+    }
+}
+
+/// The next so many rows of inner instances are looked at, and neighbours that have completed become one row. So most
+/// rows of a long loop are gone before they would be saved.
+package struct LoopResultsJoined: EventKind, FieldCoded {
+    package static let number: UInt64 = 339
+    package static let blank = Self()
+
+    package var key = Key(0)
+    package var limit: Int32 = 0
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("loopKey", &key)
+        try visitor.field("limit", &limit)
+    }
+
+    package func apply(to state: any GroupState) throws {
+        let rows = try state.loopInstances(key, after: state.loop(key)?.joinedThrough, limit: Int(limit))
+        let table = state.rows(LoopInstanceRecord.self)
+        for run in rows.split(whereSeparator: \.result.isEmpty) where run.count > 1 {
+            for row in run.dropFirst() { try table.remove(row.id) }
+            let results = Array(run.map(\.result).joined(separator: [UInt8(ascii: ",")]))
+            try table.update(run[run.startIndex].id) { $0.result = results }
+        }
+        try state.rows(LoopRecord.self).update(key) { $0.joinedThrough = rows.last?.key ?? $0.joinedThrough }
     }
 }
 

@@ -13,6 +13,8 @@ public struct LoopRecord: Hashable, Sendable {
     public var results: [UInt8] = []
     /// Of all results so far.
     public var resultBytes: Int64 = 0
+    /// The last inner instance that `LoopResultsJoined` has looked at; 0 before the first.
+    public var joinedThrough = Key(0)
 }
 
 extension LoopRecord: Record {
@@ -32,6 +34,7 @@ extension LoopRecord: Record {
         try visitor.field("completed", &completed)
         try visitor.text("results", &results)
         try visitor.field("resultBytes", &resultBytes)
+        try visitor.field("joinedThrough", &joinedThrough)
     }
 }
 
@@ -89,14 +92,15 @@ extension LoopItemsRecord: Record {
     }
 }
 
-/// One inner instance of a loop. Its row stays until the loop ends if there is a result to keep.
+/// One inner instance of a loop. Its result stays until the loop ends, in this row or in that of an earlier instance.
 public struct LoopInstanceRecord: Hashable, Sendable {
     /// Of the inner element instance. Keys rise with positions.
     public var key = Key(0)
     public var loopKey = Key(0)
     /// From 0.
     public var position: Int32 = 0
-    /// What it adds to the results, as JSON; empty while it has not completed.
+    /// What it adds to the results, as JSON; empty while it has not completed. Those of later ones may follow, each
+    /// behind a comma.
     public var result: [UInt8] = []
 }
 
@@ -129,7 +133,7 @@ extension RecordStore {
     }
 
     /// Inner instances whose rows are left, by position, at most `limit`.
-    package func loopInstances(_ loop: Key, limit: Int) throws -> [LoopInstanceRecord] {
-        try rows(LoopInstanceRecord.self).scan(LoopInstanceRecord.loop, [.key(loop)], limit: limit)
+    package func loopInstances(_ loop: Key, after: Key? = nil, limit: Int) throws -> [LoopInstanceRecord] {
+        try rows(LoopInstanceRecord.self).scan(LoopInstanceRecord.loop, [.key(loop)], after: after, limit: limit)
     }
 }
