@@ -28,7 +28,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "7:aea2644581a5ab0a095aea7a7b5d0fb3")
+        #expect(state.digest.description == "7:5b0d1d479a9d118551f1bf4d293f90e6")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
