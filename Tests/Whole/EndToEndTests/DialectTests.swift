@@ -5,7 +5,7 @@ import Testing
 
 /// Parts of the API that only a real server can show together: routes, engine and the SQL of searches.
 @Suite struct DialectTests {
-    private static let models = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+    static let models = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().appending(path: "Modules/ProcessEngineTests/Models").path
 
     @Test(arguments: ["1", "2"]) func `a worker fetches the resource that its job links`(groups: String) async throws {

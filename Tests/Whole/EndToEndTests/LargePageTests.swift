@@ -41,6 +41,41 @@ import Testing
         }
     }
 
+    @Test func `a query of objects and a search of wait states are whole and in order, though read in parts`()
+        async throws
+    {
+        try await TestServer.with { server in
+            try await server.start()
+            _ = try await server.client(["objects", "configure", "c", "--index", "rank"])
+            let filling = String(repeating: "x", count: 250_000)
+            for rank in (0..<20).map({ $0 * 7 % 20 }) {
+                let body = Array(#"{"rank":\#(rank),"text":"\#(filling)"}"#.utf8)
+                let path = "/thalweg/v1/objects/c/n\(rank)"
+                try await server.call(
+                    HTTPRequest(method: "PUT", path: path, body: body, contentType: "application/json")
+                )
+            }
+            try await server.deploy(DialectTests.models + "/multi-instance.bpmn")
+            let items = (0..<3_000).map(String.init).joined(separator: ",")
+            _ = try await server.create("each", variables: #"{"key":"k","items":[\#(items)]}"#)
+
+            let objects = try await server.call(
+                .post("/thalweg/v1/collections/c/search", #"{"sort":[{"field":"rank"}]}"#)
+            )
+            let jobs = try await eventually("a job for each item") {
+                let found = try await server.search(
+                    "element-instances/wait-states",
+                    #"{"waitStateType":"JOB"}"#,
+                    limit: 10_000
+                )
+                return found.count >= 3_000 ? found.map { $0["details"].text("jobKey") } : nil
+            }
+
+            #expect(objects.items.map { $0["value"].integer("rank") } == Array(0..<20))
+            #expect(jobs.count == 3_000 && Set(jobs).count == 3_000)
+        }
+    }
+
     @Test func `a page of 120 MB is never in memory whole, and a larger one is refused`() async throws {
         try await TestServer.with { server in
             try await server.start()

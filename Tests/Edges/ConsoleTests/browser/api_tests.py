@@ -151,6 +151,16 @@ class FleetTests(unittest.TestCase):
         self.assertNotIn(self.far.client.token, told)
         self.assertEqual(os.stat(f"{self.node.data}/fleet.json").st_mode & 0o777, 0o600)
 
+    def test_a_large_answer_arrives_whole(self):
+        for name in "abcdefghijkl":
+            self.far.client.ask("PUT", f"/thalweg/v1/objects/large/{name}", {"text": name * 200_000})
+        search = "/thalweg/v1/collections/large/search"
+
+        relayed = self.ada.ask(*self.relayed(f"POST {search}", "search", {}))
+
+        self.assertEqual(len(relayed["items"]), 12)
+        self.assertTrue(relayed == self.far.client.ask("POST", search, {}))
+
     def test_only_administrators_reach_only_what_is_allowed(self):
         operator = self.ada.user("otto", "roles/operator")
         self.assertEqual([operator.status("GET", FLEET), operator.status(*self.relayed("GET /v2/topology"))], [403] * 2)
