@@ -43,11 +43,13 @@ extension Call {
         let (view, wanted) = (View.variable, Set(names.map { Array($0.utf8) }))
         let (name, value) = (view.position("name"), view.position("value"))
         let filter = SearchFilter.all(["processInstanceKey", "scopeKey"].map { view.equals($0, .key(instance)) })
-        var entries: [VariableDocument.Entry] = []
+        var (entries, byteCount) = ([VariableDocument.Entry](), 0)
         try await self.forEachRow(of: view, filter) { row in
             guard case .text(let name) = row.values[name], case .text(let value) = row.values[value],
                 wanted.isEmpty || wanted.contains(Array(name.utf8))
             else { return }
+            byteCount += name.utf8.count + value.utf8.count
+            guard byteCount <= PartedPage.pageBytes else { throw PartedPage.tooLarge }
             entries.append(VariableDocument.Entry(name: name, value: Array(value.utf8)))
         }
         return entries.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
