@@ -1,4 +1,5 @@
 // swift-tools-version: 6.2
+import Glibc
 import PackageDescription
 
 /// The same rules for every target: Swift 6, no implicit imports across modules, warnings are errors.
@@ -20,6 +21,15 @@ let settings: [SwiftSetting] = [
 /// For what simulated worlds and servers under test spend their time in: optimised in every build, because the tests
 /// run several times as long without it. Checks stay on.
 let optimised = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+
+/// How the program is linked (decision 176). Its relocations are packed where glibc can read that, from 2.36 on.
+let programLinking: [String] = {
+    var name = [CChar](repeating: 0, count: 64)
+    confstr(Int32(_CS_GNU_LIBC_VERSION), &name, name.count)
+    let text = String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    let isOld = text.split { !$0.isNumber }.compactMap { Int($0) }.lexicographicallyPrecedes([2, 36])
+    return ["-use-ld=lld"] + (isOld ? [] : ["-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"])
+}()
 
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
@@ -384,7 +394,7 @@ let package = Package(
             path: "Sources/Tools/thalweg",
             swiftSettings: settings,
             // Takes the place of the system's allocator (decision 55).
-            linkerSettings: [.linkedLibrary("mimalloc")]
+            linkerSettings: [.linkedLibrary("mimalloc"), .unsafeFlags(programLinking)]
         ),
 
         .target(

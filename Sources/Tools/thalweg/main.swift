@@ -11,13 +11,19 @@ struct Thalweg: AsyncParsableCommand {
         abstract: "A clustered engine for business processes and jobs.",
         discussion: ClientCommands.discussion,
         version: ThalwegVersion.current,
-        subcommands: [ServeCommand.self, RunnerCommand.self, ClusterCommand.self, LogCommand.self]
-            + ClientCommands.subcommands
-            + [BackupCommand.self, RestoreCommand.self, RecoverCommand.self] + DrillCommands.subcommands
+        // The parser looks at every command that it is given, which would take a sixth of a server's start.
+        subcommands: isServing ? [ServeCommand.self] : commands
     )
+
+    static var isServing: Bool { CommandLine.arguments.dropFirst().first == "serve" }
+
+    private static var commands: [any ParsableCommand.Type] {
+        [ServeCommand.self, RunnerCommand.self, ClusterCommand.self, LogCommand.self] + ClientCommands.subcommands
+            + [BackupCommand.self, RestoreCommand.self, RecoverCommand.self] + DrillCommands.subcommands
+    }
 }
 
-if CommandLine.arguments.dropFirst().first == "serve" {
+if Thalweg.isServing {
     // Handlers run on the event loops themselves: two thread changes less for each request. Nothing in a handler
     // blocks; commands wait on their group's thread, queries on threads of their own. Where the runtime does not
     // allow it, all works as before, a little slower.
