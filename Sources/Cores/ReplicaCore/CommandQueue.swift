@@ -138,12 +138,19 @@ struct ParkedRequests {
         var until: WallTime
         /// What it is told if nothing comes.
         var answer: Answer
+        /// For a watch, the node that has sent it.
+        let watcher: NodeID?
+        /// A watch that has found something and lets another node go first: nothing wakes it, and at `until` it looks
+        /// again.
+        let isPostponed: Bool
 
-        init(_ request: SubmittedRequest, until: WallTime, answer: Answer) {
+        init(_ request: SubmittedRequest, until: WallTime, answer: Answer, isPostponed: Bool = false) {
             self.request = request
             self.until = until
             self.answer = answer
+            self.isPostponed = isPostponed
             topics = request.request.command.content.topics
+            watcher = request.request.command.content.watcher
         }
 
         var id: RequestID { request.request.id }
@@ -152,15 +159,31 @@ struct ParkedRequests {
     /// By the name of the first topic: all topics of a request have the same.
     private var entries: [TextID: [Entry]] = [:]
     private(set) var count = 0
+    private var watchCount = 0
 
     mutating func park(_ entry: Entry) {
         entries[entry.topics.first?.name ?? TextID(""), default: []].append(entry)
         count += 1
+        if entry.watcher != nil { watchCount += 1 }
     }
 
-    /// Takes out the one that has waited longest for something of this.
+    /// Takes out the watches for this: that of the node `first`, then the oldest.
+    mutating func wakeWatches(_ topic: Topic, first: NodeID) -> [SubmittedRequest] {
+        func isWoken(_ entry: Entry) -> Bool {
+            entry.watcher != nil && !entry.isPostponed && entry.topics.contains(topic)
+        }
+        guard watchCount > 0, let list = entries[topic.name], list.contains(where: isWoken) else { return [] }
+        let (woken, kept) = (list.filter(isWoken), list.filter { !isWoken($0) })
+        entries[topic.name] = kept.isEmpty ? nil : kept
+        count -= woken.count
+        watchCount -= woken.count
+        return (woken.filter { $0.watcher == first } + woken.filter { $0.watcher != first }).map(\.request)
+    }
+
+    /// Takes out the one that has waited longest for something of this, and would take it.
     mutating func wake(_ topic: Topic) -> SubmittedRequest? {
-        guard var list = entries[topic.name], let position = list.firstIndex(where: { $0.topics.contains(topic) })
+        guard var list = entries[topic.name],
+            let position = list.firstIndex(where: { $0.watcher == nil && $0.topics.contains(topic) })
         else { return nil }
         // Taken out before the list is changed, so that it is not copied.
         entries[topic.name] = nil
@@ -186,6 +209,7 @@ struct ParkedRequests {
             entries[name] = kept.isEmpty ? nil : kept
         }
         count -= gone.count
+        watchCount -= gone.count(where: { $0.watcher != nil })
         return gone.map { ($0, $0.id.description) }.sorted { $0.1 < $1.1 }.map(\.0)
     }
 

@@ -141,6 +141,12 @@ extension Replica {
                 GroupTime(by: until) > batch.position.time
             {
                 batch.outcome.parked.append(ParkedRequests.Entry(submitted, until: until, answer: answer))
+            } else if submitted.waitsUntil != nil, !result.isEmptyHanded,
+                let later = hints.postponement(of: request.command, leader: raft.id, now: time)
+            {
+                batch.outcome.parked.append(
+                    ParkedRequests.Entry(submitted, until: later, answer: answer, isPostponed: true)
+                )
             } else {
                 batch.outcome.answers.append((request.id, .answered(answer)))
             }

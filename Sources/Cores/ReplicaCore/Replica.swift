@@ -19,6 +19,7 @@ package final class Replica {
     let decompressor = Decompressor()
     var queue = CommandQueue()
     var parked = ParkedRequests()
+    var hints = HintOrder()
     /// Batches whose entries are on their way, the oldest first.
     var openBatches: [OpenBatch] = []
     /// What waits until no batch is open: it would show what is not committed.
@@ -360,9 +361,11 @@ package final class Replica {
         }
     }
 
-    /// Lets the request that has waited longest for something of this look again.
+    /// Lets the request that has waited longest for something of this look again, and all watches: they take
+    /// nothing, so none may use up the turn of another.
     func wake(_ topic: Topic) {
         if let woken = parked.wake(topic) { queue.appendUrgent(.client(woken)) }
+        for watch in parked.wakeWatches(topic, first: raft.id) { queue.appendUrgent(.client(watch)) }
     }
 
     private func submit(_ request: SubmittedRequest) {
@@ -482,6 +485,12 @@ package final class Replica {
 
     private func expireParked() {
         guard parked.count > 0 else { return }
-        for entry in parked.expire(now: time) { answer(entry.id, .answered(entry.answer)) }
+        for entry in parked.expire(now: time) {
+            if entry.isPostponed {
+                queue.appendUrgent(.client(entry.request))
+            } else {
+                answer(entry.id, .answered(entry.answer))
+            }
+        }
     }
 }

@@ -36,7 +36,7 @@ package final class ThalwegNode: Sendable {
         backups?.start()
         if let backups { parts.sensors.watch(backups) }
         identities = NodeIdentities(runner: base.groups.cluster, node: base.node, link: base.link)
-        commands = NodeCommands(groups: base.groups)
+        commands = NodeCommands(groups: base.groups, node: base.node, clock: base.clock)
         queries = NodeQueries(placed: PlacedQueries(base: base))
         blobs = NodeBlobs(exchange: ChunkExchange(base: base), commands: commands)
         changes = parts.cluster?.changes ?? NodeChanges(base)

@@ -39,6 +39,42 @@ import Testing
         #expect(router.spread(1, create, without: 1, 2, 3) == [2], "one has to wait for a leader somewhere")
     }
 
+    /// Where new instances go at a node that leads group 2 of three, with so many requests open at a time.
+    private func shares(open: Int) -> [Int] {
+        var router = GroupRouter(groups: [1, 2, 3])
+        var pending: [GroupID] = []
+        var counts = [0, 0, 0]
+        for _ in 0..<240 {
+            if pending.count == open { router.end(in: pending.removeFirst()) }
+            let route = router.route(create, key: nil, hasLeader: { _ in true }, isLedHere: { $0 == 2 })
+            guard case .spread(let group) = route else { continue }
+            pending.append(group)
+            counts[Int(group.rawValue) - 1] += 1
+        }
+        return counts
+    }
+
+    @Test func `a busy node prefers the groups that it leads, until they are busier than the others`() {
+        #expect(shares(open: 1) == [80, 80, 80], "who waits for each answer gains nothing")
+        let few = shares(open: 3)
+        #expect(few[1] >= 200 && few.allSatisfy { $0 > 0 }, "\(few)")
+        let many = shares(open: 60)
+        #expect(many.allSatisfy { $0 >= 60 }, "\(many)")
+    }
+
+    @Test func `the choice among a thousand groups looks at few, and reaches all`() {
+        var router = GroupRouter(groups: GroupCounts.groups(1_000))
+        var (looks, chosen) = (0, Set<GroupRouter.Route>())
+        func isLedHere(_ group: GroupID) -> Bool {
+            looks += 1
+            return false
+        }
+        for _ in 0..<1_000 {
+            chosen.insert(router.route(create, key: nil, hasLeader: { _ in true }, isLedHere: isLedHere))
+        }
+        #expect(looks <= 16_000 && chosen.count == 1_000)
+    }
+
     @Test func `a request with a key of the client's always finds the same group`() {
         let router = Router()
         for command in [create, activate] {

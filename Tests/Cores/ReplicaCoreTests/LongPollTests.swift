@@ -101,6 +101,70 @@ import Testing
         #expect(harness.jobs(second) == [])
     }
 
+    /// Has a node watch for the jobs that `ReplicaHarness.activate` asks for; node 1 is the leader's.
+    private func watch(_ harness: ReplicaHarness, by node: UInt64) throws -> RequestID {
+        let command = try #require(ReplicaHarness.activate().content.watch(for: Requester(), by: NodeID(node)))
+        return try harness.submit(command, waitsFor: 10_000)
+    }
+
+    @Test func `a watch is answered while there is a job, and neither takes it nor writes to the log`() throws {
+        let harness = try ReplicaHarness()
+        try harness.define()
+        let first = try watch(harness, by: 2)
+        #expect(harness.answers[first] == nil)
+        try harness.submit(ReplicaHarness.create)
+        #expect(harness.answers[first] == RequestOutcome.done)
+
+        let index = harness.replica.appliedIndex
+        let second = try watch(harness, by: 2)
+        #expect(harness.answers[second] == RequestOutcome.done && harness.replica.appliedIndex == index)
+        let poll = try harness.submit(ReplicaHarness.activate())
+        #expect(harness.jobs(poll)?.count == 1)
+    }
+
+    @Test func `a watch does not use up the turn of a poll that waits in the group`() throws {
+        let harness = try ReplicaHarness()
+        try harness.define()
+        let watching = try watch(harness, by: 1)
+        let poll = try harness.submit(ReplicaHarness.activate(), waitsFor: 10_000)
+
+        try harness.submit(ReplicaHarness.create)
+
+        #expect(harness.jobs(poll)?.count == 1)
+        #expect(harness.answers[watching] == nil && harness.replica.parkedRequests == 1)
+    }
+
+    @Test func `the leader's node hears of a job first, and the others one by one while it is still there`() throws {
+        let harness = try ReplicaHarness()
+        try harness.define()
+        let watches = try [2, 3, 1].map { (node: UInt64) in try watch(harness, by: node) }
+        func told() -> [Bool] { watches.map { harness.answers[$0] != nil } }
+
+        try harness.submit(ReplicaHarness.create)
+        try harness.pass(milliseconds: 49)
+        #expect(told() == [false, false, true])
+        try harness.pass(milliseconds: 1)
+        #expect(told().count(where: { $0 }) == 2)
+
+        try harness.submit(ReplicaHarness.activate())
+        try harness.pass(milliseconds: 50)
+        #expect(told().count(where: { $0 }) == 2)
+        try harness.submit(ReplicaHarness.create)
+        #expect(told() == [true, true, true])
+    }
+
+    @Test func `only those share a watch who may have all the jobs that they ask for`() {
+        func requester(_ access: Access) -> Requester? {
+            ReplicaHarness.activate().content.watch(for: Requester(access), by: NodeID(1))?.requester
+        }
+        #expect(requester(Access(subject: "a", grants: [.work: ["work"]])) == Requester())
+        let limited = [
+            Access(subject: "b"), Access(subject: "c", grants: [.updateInstance: ["p"]]),
+            Access(subject: "d", grants: [.work: ["work"]], tenants: ["other"]),
+        ]
+        for access in limited { #expect(requester(access) == Requester(access)) }
+    }
+
     @Test func `a poll with an idempotency key still gets its job`() throws {
         let harness = try ReplicaHarness()
         try harness.define()

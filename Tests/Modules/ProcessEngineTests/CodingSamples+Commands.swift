@@ -32,7 +32,7 @@ extension CodingSamples {
             )
         ),
         .createInstance(.init(definition: .key(key))), .createInstance(.init(definition: .processID("", version: nil))),
-        .cancelInstance(key),
+        .cancelInstance(key), Command(WatchJobs(type: "w", tenantIDs: ["a", "b"], node: -3)),
         .activateJobs(
             .init(
                 type: "w",

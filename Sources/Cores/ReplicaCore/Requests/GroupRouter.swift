@@ -19,6 +19,7 @@ package struct GroupRouter: Sendable {
     private var open: [Int]
     /// With whom the next search for a group begins.
     private var turn = 0
+    private var preference = LocalPreference()
 
     /// - Parameter groups: those with instances; not empty.
     package init(groups: [GroupID]) {
@@ -39,14 +40,20 @@ package struct GroupRouter: Sendable {
     /// - Parameters:
     ///   - key: the client's own name for the request: a repetition has to find the group that has answered it.
     ///   - hasLeader: whether a leader of the group is known.
-    package mutating func route(_ command: Command, key: String?, hasLeader: (GroupID) -> Bool) -> Route {
+    ///   - isLedHere: whether that is this node.
+    package mutating func route(
+        _ command: Command,
+        key: String?,
+        hasLeader: (GroupID) -> Bool,
+        isLedHere: (GroupID) -> Bool = { _ in false }
+    ) -> Route {
         switch command.content.place {
         case .group(let group): return .to(group)
         case .keeper(let subject): return .to(keeper(of: subject))
         case .anywhere:
             guard groups.count > 1 else { return .to(groups[0]) }
             if let key { return .to(counts.firstHome(ofKey: key)) }
-            return .spread(leastBusy(hasLeader))
+            return .spread(leastBusy(hasLeader, isLedHere))
         case .inTurn:
             if let key { return .to(counts.firstHome(ofKey: key)) }
             turn = (turn + 1) % groups.count
@@ -57,23 +64,35 @@ package struct GroupRouter: Sendable {
     }
 
     /// The group that keeps what has this key; the first one for keys that no group has given out.
-    package func keeper(of key: Key) -> GroupID { key.group.flatMap { groups.contains($0) ? $0 : nil } ?? groups[0] }
+    package func keeper(of key: Key) -> GroupID { groups[key.group.flatMap { position(of: $0) } ?? 0] }
 
     /// What was spread to a group is over.
     package mutating func end(in group: GroupID) {
-        if let index = groups.firstIndex(of: group) { open[index] -= 1 }
+        if let index = position(of: group) { open[index] -= 1 }
+        preference.end()
     }
 
-    private mutating func leastBusy(_ hasLeader: (GroupID) -> Bool) -> GroupID {
+    /// Groups are numbered from 1 without a gap.
+    private func position(of group: GroupID) -> Int? {
+        let index = Int(group.rawValue) - 1
+        return groups.indices.contains(index) ? index : nil
+    }
+
+    private mutating func leastBusy(_ hasLeader: (GroupID) -> Bool, _ isLedHere: (GroupID) -> Bool) -> GroupID {
         turn = (turn + 1) % groups.count
+        let handicap = preference.begin(groups: groups.count)
         var best: Int?
+        var bestLoad = Int.max
         var first: Int?
         for offset in groups.indices {
+            if offset >= LocalPreference.compared, best != nil { break }
             let index = (turn + offset) % groups.count
             guard index < counts.serving else { continue }
             if first.map({ open[index] < open[$0] }) ?? true { first = index }
-            guard best.map({ open[index] < open[$0] }) ?? true, hasLeader(groups[index]) else { continue }
-            best = index
+            guard open[index] < bestLoad else { continue }
+            let load = open[index] + (handicap > 0 && !isLedHere(groups[index]) ? handicap : 0)
+            guard load < bestLoad, hasLeader(groups[index]) else { continue }
+            (best, bestLoad) = (index, load)
         }
         let chosen = best ?? first ?? 0
         open[chosen] += 1

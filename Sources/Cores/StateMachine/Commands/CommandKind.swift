@@ -30,6 +30,15 @@ package protocol CommandKind: Hashable, Sendable, BinaryCodable {
     var topics: [Topic] { get }
     /// What a caller is told who does not wait any more, for a command that hands out nothing then; nil for others.
     var emptyAnswer: Answer? { get }
+    /// For a watch, the node that has sent it; nil for other commands.
+    var watcher: NodeID? { get }
+
+    /// For a command that hands something out, its *watch*: a command that takes nothing, and comes away empty-handed
+    /// exactly when this one would. A node sends it for all who wait there for the same.
+    func watch(for requester: Requester, by node: NodeID) -> Command?
+
+    /// Whether an answer hands out as much as was asked for, so that there may be more.
+    func isFilled(by answer: Answer) -> Bool
 
     /// Checks that somebody who has logged in may do this. A kind that says nothing is refused to everybody.
     ///
@@ -64,6 +73,10 @@ extension CommandKind {
     package var sizeRefusal: Rejection? { nil }
     package var topics: [Topic] { [] }
     package var emptyAnswer: Answer? { nil }
+    package var watcher: NodeID? { nil }
+
+    package func watch(for requester: Requester, by node: NodeID) -> Command? { nil }
+    package func isFilled(by answer: Answer) -> Bool { false }
 
     package func authorize(_ access: Access, in state: any GroupState) throws {
         throw Rejection(.forbidden, "Expected a command that clients may send, but '\(Self.name)' is for nodes only")

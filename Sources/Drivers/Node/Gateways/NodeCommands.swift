@@ -9,9 +9,9 @@ package struct NodeCommands: CommandGateway {
     private let groups: NodeGroups
     private let spread: SpreadCommands
 
-    init(groups: NodeGroups) {
+    init(groups: NodeGroups, node: NodeID, clock: NodeClock) {
         self.groups = groups
-        spread = SpreadCommands(groups: groups)
+        spread = SpreadCommands(groups: groups, node: node, clock: clock)
     }
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {

@@ -9,9 +9,13 @@ import Synchronization
 final class SpreadCommands: Sendable {
     private let groups: NodeGroups
     private let router: Mutex<GroupRouter>
+    private let node: NodeID
+    private let work: WorkDesk
 
-    init(groups: NodeGroups) {
+    init(groups: NodeGroups, node: NodeID, clock: NodeClock) {
         self.groups = groups
+        self.node = node
+        work = WorkDesk(groups: groups, node: node, clock: clock)
         router = Mutex(GroupRouter(groups: groups.instances.map(\.group)))
     }
 
@@ -19,13 +23,19 @@ final class SpreadCommands: Sendable {
         guard let counts = groups.placement.counts else {
             return .refused(reason: "this node has not received the placement of groups yet")
         }
-        let route = router.withLock { [groups] router in
+        if options.longPolling != nil, let outcome = await work.poll(command, options) { return outcome }
+        let route = router.withLock { [groups, node] router in
             router.follow(counts)
-            return router.route(command, key: options.idempotencyKey) { groups.leader(of: $0) != nil }
+            return router.route(
+                command,
+                key: options.idempotencyKey,
+                hasLeader: { groups.leader(of: $0) != nil },
+                isLedHere: { groups.leader(of: $0) == node }
+            )
         }
         switch route {
         case .to(let group): return await ask(group, command, options)
-        case .inTurn(let order): return await askInTurn(order, command, options)
+        case .inTurn(let order): return await work.askInTurn(order, command, options)
         case .spread(let group):
             let outcome = await ask(group, command, options)
             router.withLock { $0.end(in: group) }
@@ -59,69 +69,8 @@ final class SpreadCommands: Sendable {
         guard next > group else { return .failed(reason: "group \(group) sent a request back to group \(next)") }
         return await ask(next, command, options)
     }
-
-    // MARK: What is handed out
-
-    /// So long a group may keep those behind it waiting.
-    private static let patience = Duration.seconds(2)
-
-    /// Takes what the first group has that has something. When none has, and the caller wants to wait, it waits in all
-    /// of them.
-    private func askInTurn(
-        _ order: [GroupID],
-        _ command: Command,
-        _ options: RequestOptions
-    ) async -> RequestOutcome {
-        var look = options
-        look.longPolling = nil
-        look.timeout = min(options.timeout, Self.patience)
-        var outcomes: [RequestOutcome] = []
-        for group in order {
-            let outcome = await ask(group, command, look)
-            if hasSomething(outcome, command) { return outcome }
-            outcomes.append(outcome)
-        }
-        // Whoever refuses the command now does so later, too.
-        let waiting = zip(order, outcomes).filter { $1.rejection == nil }.map(\.0)
-        guard options.longPolling != nil, !waiting.isEmpty else { return best(of: outcomes) }
-        return await wait(in: waiting, command, options)
-    }
-
-    private func wait(in order: [GroupID], _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
-        await withTaskGroup(of: (GroupID, RequestOutcome).self) { tasks in
-            for group in order { tasks.addTask { [self] in (group, await ask(group, command, options)) } }
-            var found: RequestOutcome?
-            var others: [RequestOutcome] = []
-            for await (group, outcome) in tasks {
-                if !hasSomething(outcome, command) {
-                    others.append(outcome)
-                } else if found == nil {
-                    found = outcome
-                    tasks.cancelAll()
-                } else {
-                    // It came at the same moment; the caller gets no more than was asked for.
-                    for back in outcome.answer?.takingBack ?? [] { groups[group]?.requests.tell(.brought(back)) }
-                }
-            }
-            return found ?? best(of: others)
-        }
-    }
-
-    private func hasSomething(_ outcome: RequestOutcome, _ command: Command) -> Bool {
-        guard let answer = outcome.answer, outcome.rejection == nil else { return false }
-        return answer != command.content.emptyAnswer
-    }
-
-    /// That there is nothing, if any group could say so; else why there is no answer.
-    private func best(of outcomes: [RequestOutcome]) -> RequestOutcome {
-        outcomes.first { $0.answer != nil && $0.rejection == nil } ?? outcomes.first { $0.rejection != nil }
-            ?? outcomes.first ?? .refused(reason: "no group of instances has a leader at this moment")
-    }
 }
 
 extension RequestOutcome {
     fileprivate var answer: Answer? { if case .answered(let answer) = self { answer } else { nil } }
-    fileprivate var rejection: Rejection? {
-        if case .answered(.rejected(let rejection)) = self { rejection } else { nil }
-    }
 }

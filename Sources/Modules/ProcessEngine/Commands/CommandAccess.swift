@@ -155,7 +155,10 @@ extension Command.ResolveIncident {
 
 extension Command.ActivateJobs {
     /// With a grant for only some processes, the jobs of others are left out when it is executed.
-    package func authorize(_ access: Access, in state: any GroupState) throws {
+    package func authorize(_ access: Access, in state: any GroupState) throws { try authorize(access) }
+
+    /// It needs no state, so the node that is asked can tell. `WatchJobs` needs the same.
+    func authorize(_ access: Access) throws {
         for tenantID in tenantIDs { try access.require(tenant: tenantID) }
         guard processIDs(for: access) == [] else { return }
         throw access.refusal("the role 'worker:\(type.prefix(100))' or the permission \(Permission.updateInstance)")

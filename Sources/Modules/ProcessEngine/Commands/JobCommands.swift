@@ -3,7 +3,7 @@ package import Records
 extension EngineCommands {
     static let jobs: [any CommandKind.Type] = [
         Command.ActivateJobs.self, Command.CompleteJob.self, Command.FailJob.self, Command.ThrowJobError.self,
-        Command.JobChange.self,
+        Command.JobChange.self, WatchJobs.self,
     ]
 }
 

@@ -27,7 +27,7 @@ extension Execution {
     }
 
     /// The first jobs that the requester may have.
-    private func activatableJobs(_ command: Command.ActivateJobs, limit: Int) throws -> [JobRecord] {
+    func activatableJobs(_ command: Command.ActivateJobs, limit: Int) throws -> [JobRecord] {
         guard command.processIDs(for: transaction.access) != nil else {
             return try state.activatableJobs(type: command.type, tenantIDs: command.tenantIDs, limit: limit)
         }

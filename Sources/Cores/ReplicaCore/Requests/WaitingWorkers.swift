@@ -1,0 +1,139 @@
+package import Identifiers
+import Records
+package import StateMachine
+
+/// The workers that wait at one node for what any of several groups may have. They wait here, not in the groups: those
+/// who want the same stand in one line, each group has at most one watch for a line, and a worker is sent only to a
+/// group that has given a hint (`docs/internals/groups.md`). Inputs with the time in, actions out.
+package struct WaitingWorkers: Sendable {
+    /// Stands for one long poll. Who comes later has a greater number.
+    package typealias Worker = UInt64
+
+    /// Names the watch of one line in one group.
+    package struct Watch: Hashable, Sendable {
+        let line: UInt64
+        package let group: GroupID
+    }
+
+    /// What a watch came to.
+    package enum Hint: Hashable, Sendable {
+        /// A worker should ask: there is work, or a rejection to be told.
+        case ask
+        /// Its time is over.
+        case nothing
+        case failed
+    }
+
+    /// What a worker's request came to. After `nothing` and `failed` it waits on; else it is gone.
+    package enum Finding: Hashable, Sendable {
+        /// As much as it asked for.
+        case full
+        case partial
+        case nothing
+        case failed
+        /// It ends for a reason that says nothing of what the group has.
+        case gaveUp
+    }
+
+    package enum Input: Sendable {
+        case arrived(Worker, watch: Command, until: WallTime)
+        /// Counts only while it waits; one that is asking a group ends by `looked`.
+        case left(Worker)
+        case looked(Worker, Finding, isLedHere: Bool)
+        case watched(Watch, Hint, isLedHere: Bool)
+        /// Due every few milliseconds while `hasWorkers`.
+        case tick
+    }
+
+    package enum Action: Hashable, Sendable {
+        /// The worker asks this group without waiting; `looked` follows.
+        case look(Worker, in: GroupID)
+        /// It waits no more, and gets nothing.
+        case dismiss(Worker)
+        /// There is no room for its line.
+        case turnAway(Worker)
+        /// The command is sent to the group, to wait there for `watchMilliseconds`; `watched` follows.
+        case watch(Watch, Command)
+        case cancel(Watch)
+    }
+
+    /// A hint is not lost with a leader or a connection: the watch is then sent again. So it can wait long.
+    package static let watchMilliseconds: Int64 = 120_000
+
+    // Clients choose the topics, so all that is kept for them is bounded.
+    private static let lineLimit = 2_000
+    private static let watchLimit = 100_000
+    private static let topicByteLimit = 16 << 10
+
+    private var lines: [UInt64: WorkerLine] = [:]
+    private var lineIDs: [WatchSubject: UInt64] = [:]
+    private var workers: [Worker: (line: UInt64, until: WallTime)] = [:]
+    private var lastLine: UInt64 = 0
+
+    package init() {}
+
+    package var hasWorkers: Bool { !workers.isEmpty }
+
+    /// Takes an input and returns what is to be done, in order.
+    ///
+    /// - Parameter groups: how many groups of instances there are; at least one, and never fewer than before.
+    package mutating func take(_ input: Input, groups: Int, now: WallTime) -> [Action] {
+        var actions: [Action] = []
+        var changed: UInt64?
+        switch input {
+        case .arrived(let worker, let watch, let until):
+            guard let line = findLine(for: watch, groups: groups, &actions) else { return [.turnAway(worker)] }
+            workers[worker] = (line, until)
+            lines[line]?.enter(worker)
+            changed = line
+        case .left(let worker): dismiss(worker, &actions)
+        case .looked(let worker, let finding, let isLedHere):
+            guard let (line, until) = workers[worker] else { break }
+            lines[line]?.looked(worker, finding, isLedHere: isLedHere, now: now)
+            if finding == .nothing || finding == .failed {
+                lines[line]?.enter(worker)
+                if until <= now { dismiss(worker, &actions) }
+            } else {
+                workers[worker] = nil
+            }
+            changed = line
+        case .watched(let watch, let hint, let isLedHere):
+            lines[watch.line]?.watched(watch.group, hint, isLedHere: isLedHere, now: now)
+            changed = watch.line
+        case .tick:
+            for line in lines.filter({ $0.value.isDue(groups: groups, now: now) }).keys.sorted() {
+                lines[line]?.proceed(groups: groups, now: now, &actions)
+            }
+            for worker in workers.filter({ $0.value.until <= now }).keys.sorted() { dismiss(worker, &actions) }
+        }
+        if let changed { lines[changed]?.proceed(groups: groups, now: now, &actions) }
+        return actions
+    }
+
+    private mutating func dismiss(_ worker: Worker, _ actions: inout [Action]) {
+        guard let line = workers[worker]?.line, lines[line]?.leave(worker) == true else { return }
+        workers[worker] = nil
+        actions.append(.dismiss(worker))
+    }
+
+    /// A line outlives its workers, who come back in a moment, until its room is needed.
+    ///
+    /// - Returns: nil where there is no room; nothing has changed then.
+    private mutating func findLine(for watch: Command, groups: Int, _ actions: inout [Action]) -> UInt64? {
+        let subject = WatchSubject(watch)
+        let bytes = subject.topics.reduce(0) { $0 + 32 + $1.name.text.utf8.count + $1.tenantID.text.utf8.count }
+        guard bytes <= Self.topicByteLimit else { return nil }
+        if let known = lineIDs[subject] { return known }
+        if lines.count >= min(Self.lineLimit, Self.watchLimit / groups) {
+            let unused = lines.values.filter(\.isUnused).min { $0.lastWorker < $1.lastWorker }
+            guard let unused else { return nil }
+            actions += unused.watches.map { Action.cancel($0) }
+            lines[unused.id] = nil
+            lineIDs[WatchSubject(unused.watch)] = nil
+        }
+        lastLine += 1
+        lines[lastLine] = WorkerLine(id: lastLine, watch: watch)
+        lineIDs[subject] = lastLine
+        return lastLine
+    }
+}

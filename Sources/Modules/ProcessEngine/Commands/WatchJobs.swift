@@ -1,0 +1,56 @@
+package import Identifiers
+import Records
+
+/// A node asks whether an activation would find a job, and may wait until it would. Nothing is handed out or changed
+/// (`docs/internals/groups.md`).
+struct WatchJobs: Hashable, Sendable {
+    var type = ""
+    var tenantIDs: [String] = []
+    /// The bits of the id of the node that asks.
+    var node: Int64 = 0
+
+    /// What it stands for: the same jobs are looked at, with the same rights.
+    private var activation: Command.ActivateJobs {
+        Command.ActivateJobs(type: type, worker: "", timeoutMilliseconds: 1, limit: 1, tenantIDs: tenantIDs)
+    }
+}
+
+extension WatchJobs: EngineCommand, FieldCoded {
+    static let number: UInt8 = 92
+    static let name = "WATCH_JOBS"
+    static let blank = Self()
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("type", &type)
+        try visitor.list("tenantIds", &tenantIDs)
+        try visitor.field("node", &node)
+    }
+
+    /// It leaves no receipt, so it writes nothing to the log, and holds back none of the activations' while it waits.
+    var lane: RequestLane { .local }
+    var culprit: Culprit { activation.culprit }
+    var quarantineSubject: String? { activation.quarantineSubject }
+    var topics: [Topic] { activation.topics }
+    var emptyAnswer: Answer? { activation.emptyAnswer }
+    var watcher: NodeID? { NodeID(UInt64(bitPattern: node)) }
+
+    func authorize(_ access: Access, in state: any GroupState) throws { try activation.authorize(access) }
+
+    func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
+        guard try execution.activatableJobs(activation, limit: 1).isEmpty else { return .done }
+        execution.transaction.isEmptyHanded = true
+        return emptyAnswer
+    }
+}
+
+extension Command.ActivateJobs {
+    /// All who may have every job that they ask for share a watch, whoever they are.
+    package func watch(for requester: Requester, by node: NodeID) -> Command? {
+        let watch = WatchJobs(type: type, tenantIDs: tenantIDs, node: Int64(bitPattern: node.rawValue))
+        guard let access = requester.access else { return Command(watch) }
+        let mayHaveAll = processIDs(for: access) == nil && (try? authorize(access)) != nil
+        return mayHaveAll ? Command(watch) : Command(watch, by: requester)
+    }
+
+    package func isFilled(by answer: Answer) -> Bool { (answer.activatedJobs?.count ?? 0) >= Int(limit) }
+}
