@@ -4,28 +4,31 @@ import ArgumentParser
 struct GroupsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "groups",
-        abstract: "Three nodes with 1, 2, 4 and 8 groups of instances: throughput and searches.",
+        abstract: "Several groups of instances: scaling, idle groups, messages, moves, the loss of a node.",
         discussion: """
             EXAMPLES
               thalweg-bench groups --json result.json
-              thalweg-bench groups --only latency-bound
+              thalweg-bench groups --only latency-bound --delay 30
+              thalweg-bench groups --only messages --only slot-move --seconds 5
 
-            'latency-bound' needs root.
+            'latency-bound' needs root. 'node-bound' uses control groups where it may, and signals elsewhere.
             """
     )
 
     /// The parts of a run.
     enum Part: String, CaseIterable, ExpressibleByArgument {
-        /// Links of 10 ms and one batch in flight: each group waits, so more groups should do more.
         case latencyBound = "latency-bound"
-        /// Nothing but the processor holds the nodes back: more groups should do no less.
+        case nodeBound = "node-bound"
         case unlimited
+        case search
+        case idle
+        case messages
+        case slotMove = "slot-move"
+        case replicaMove = "replica-move"
+        case kill
     }
 
-    private static let delayMilliseconds = 10
-    /// Throughput against one group, by the number of groups.
-    private static let scalingAims = [(groups: 2, ratio: 1.9), (groups: 4, ratio: 3.6), (groups: 8, ratio: 6.5)]
-    private static let searches = 200
+    private static let backlog = 10_000
 
     @OptionGroup var options: BenchOptions
 
@@ -35,118 +38,72 @@ struct GroupsCommand: ParsableCommand {
     @Option(help: "Counted seconds of each turn.")
     var seconds = 10.0
 
+    @Option(help: "Rounds in which the sides of a comparison take their turns.")
+    var turns = 1
+
+    @Option(help: "Milliseconds from one node to another in 'latency-bound'.")
+    var delay = 10
+
+    @Option(help: "Percent of one processor that each node gets in 'node-bound'.")
+    var share = 15
+
+    @Option(help: "Groups without any load in 'idle'.")
+    var idleGroups = 1_000
+
+    @Option(help: "Size of the replica that moves in 'replica-move'.")
+    var megabytes = 1_000
+
+    @Option(help: "How often a node is killed in 'kill'.")
+    var kills = 50
+
     func validate() throws {
         guard (1...3_600).contains(self.seconds) else { throw ValidationError("Expected 1 to 3,600 seconds") }
+        let limits: [(name: String, value: Int, range: ClosedRange<Int>)] = [
+            ("turns", self.turns, 1...100), ("delay", self.delay, 1...1_000), ("share", self.share, 5...100),
+            ("idle-groups", self.idleGroups, 2...1_024), ("megabytes", self.megabytes, 1...100_000),
+            ("kills", self.kills, 1...10_000),
+        ]
+        for (name, value, range) in limits where !range.contains(value) {
+            throw ValidationError("Expected \(range.lowerBound) to \(range.upperBound) for --\(name), but got \(value)")
+        }
     }
 
     func run() throws {
-        let parts = self.only.isEmpty ? Part.allCases : self.only
+        var omissions = 0
         try self.options.report { report, folder, launcher in
-            let turns = Turns(
-                executable: launcher.executable,
+            let setup = GroupsSetup(
+                launcher: launcher,
                 folder: folder,
                 model: try Model(path: self.options.model),
-                load: self.options.load(seconds: self.seconds, minimum: 2)
+                load: self.options.load(seconds: self.seconds, minimum: 2),
+                turns: self.options.quick ? 1 : self.turns
             )
-            if parts.contains(.latencyBound) { try self.measureLatencyBound(turns, &report) }
-            if parts.contains(.unlimited) { try self.measureUnlimited(turns, &report) }
+            try self.measure(self.only.isEmpty ? Part.allCases : self.only, setup, &report)
+            omissions = report.omissions.count
         }
+        // Who names a part wants its number.
+        if omissions > 0, !self.only.isEmpty { throw ExitCode(3) }
     }
 
-    /// Each turn has a new cluster.
-    private struct Turns {
-        let executable: String
-        let folder: TemporaryFolder
-        let model: Model
-        let load: InstanceLoad.Settings
-
-        /// - Parameter clients: how many times the usual load has.
-        /// - Returns: the load's result, and the median time of a search for the newest 50 instances in microseconds.
-        func run(groups: Int, clients: Int = 1, at places: [NodePlace], options: [String] = []) throws
-            -> (load: InstanceLoad.Result, search: Double)
-        {
-            let cluster = try ThalwegCluster(
-                self.executable,
-                in: self.folder,
-                at: places,
-                groups: groups,
-                options: options
-            )
-            defer { cluster.stop() }
-            let definitionKey = try cluster.deploy(self.model)
-            var settings = self.load
-            settings.creators *= clients
-            settings.workers *= clients
-            settings.openLimit *= clients
-            let load = try InstanceLoad(
-                settings,
-                model: self.model,
-                endpoints: cluster.endpoints,
-                processIDs: cluster.processIDs
-            )
-            let result = try load.run()
-            let client = try SequentialClient(cluster.leaderEndpoint())
-            try Verification(client: client).requireCompleted(load.instanceKeys, definitionKey: definitionKey)
-            let body = #"{"sort":[{"field":"startDate","order":"DESC"}],"page":{"limit":50}}"#
-            let request = client.requests.post("/v2/process-instances/search", body)
-            let times = try (0..<(places[0].namespace == nil ? GroupsCommand.searches : 1)).map { _ in
-                let start = monotonicNanoseconds()
-                _ = try client.json(request)
-                return (monotonicNanoseconds() - start).seconds * 1e6
-            }
-            return (result, times.sorted()[times.count / 2])
+    private func measure(_ parts: [Part], _ setup: GroupsSetup, _ report: inout Report) throws {
+        let scaling = ScalingMeasurement(setup: setup)
+        if parts.contains(.latencyBound) { try scaling.latencyBound(delay: self.delay, &report) }
+        if parts.contains(.nodeBound) { try scaling.nodeBound(percent: self.share, &report) }
+        let (rates, searches) = (parts.contains(.unlimited), parts.contains(.search))
+        if rates || searches { try scaling.unlimited(showsRates: rates, showsSearches: searches, &report) }
+        if parts.contains(.idle) {
+            let groups = self.options.scaled(self.idleGroups, minimum: 2)
+            try IdleGroupsMeasurement(setup: setup, idleGroups: groups).run(&report)
         }
-    }
-
-    private func measureLatencyBound(_ turns: Turns, _ report: inout Report) throws {
-        let id = "groups.latency-bound"
-        guard let network = try DelayedNetwork.make(id, delay: Self.delayMilliseconds, in: turns.folder, &report) else {
-            return
+        if parts.contains(.messages) { try MessagesMeasurement(setup: setup).run(&report) }
+        if parts.contains(.slotMove) {
+            try SlotMoveMeasurement(setup: setup, backlog: self.options.scaled(Self.backlog)).run(&report)
         }
-        func rate(_ groups: Int, _ report: inout Report) throws -> Double {
-            let result = try network.hub.within {
-                try turns.run(groups: groups, clients: groups, at: network.places, options: ["--open-batches", "1"])
-                    .load
-            }
-            let title = "created and completed, \(Self.delayMilliseconds) ms between nodes, groups: \(groups)"
-            report.add(ThroughputMeasurement.measurement("\(id).\(groups)", title, result))
-            return result.rate
+        if parts.contains(.replicaMove) {
+            try ReplicaMoveMeasurement(setup: setup, megabytes: self.options.scaled(self.megabytes)).run(&report)
         }
-        let single = try rate(1, &report)
-        for (groups, aim) in Self.scalingAims {
-            let ratio = try rate(groups, &report) / single
-            report.add(
-                Self.ratio("\(id).\(groups).ratio", "against one group", ratio, Aim(direction: .atLeast, limit: aim))
-            )
+        if parts.contains(.kill) {
+            try NodeKillMeasurement(setup: setup, kills: self.options.scaled(self.kills)).run(&report)
         }
-    }
-
-    private func measureUnlimited(_ turns: Turns, _ report: inout Report) throws {
-        let places = Array(repeating: NodePlace(), count: 3)
-        let (one, eight) = (try turns.run(groups: 1, at: places), try turns.run(groups: 8, at: places))
-        for (groups, turn) in [(1, one), (8, eight)] {
-            let title = "created and completed, groups: \(groups)"
-            var measurement = ThroughputMeasurement.measurement("groups.unlimited.\(groups)", title, turn.load)
-            measurement.add("search of 50 rows", turn.search, .microseconds)
-            report.add(measurement)
-        }
-        let (rate, search) = (eight.load.rate / one.load.rate, eight.search / one.search)
-        report.add(
-            Self.ratio("groups.unlimited.ratio", "8 groups against one", rate, Aim(direction: .atLeast, limit: 0.9))
-        )
-        report.add(
-            Self.ratio(
-                "groups.search.ratio",
-                "a search over 8 groups against one",
-                search,
-                Aim(direction: .atMost, limit: 2)
-            )
-        )
-    }
-
-    private static func ratio(_ id: String, _ title: String, _ value: Double, _ aim: Aim) -> Measurement {
-        var measurement = Measurement(id: id, title: title, value: value, unit: .ratio)
-        measurement.aim = aim
-        return measurement
     }
 }

@@ -48,14 +48,8 @@ struct FailoverMeasurement {
             }
         }
         try load.finish()
-        let active = try Verification(client: SequentialClient(cluster.leaderEndpoint()))
-            .keys(definitionKey: definitionKey, state: "ACTIVE")
-        guard active.sorted() == load.keys.sorted() else {
-            throw BenchError(
-                "Expected the \(load.keys.count) acknowledged instances and no other, but found \(active.count), "
-                    + "\(Set(load.keys).subtracting(active).count) are missing"
-            )
-        }
+        try Verification(client: SequentialClient(cluster.leaderEndpoint()))
+            .requireActive(load.keys, definitionKey: definitionKey)
         self.add(found, load, &report)
     }
 

@@ -1,13 +1,22 @@
 import Glibc
 
-/// Clients that create instances whatever happens to the nodes: a request without an answer is repeated under its
-/// idempotency key, at another node if need be, until it is acknowledged.
+/// Clients that go on whatever happens to the nodes: a request without an answer is repeated under its idempotency
+/// key, at another node if need be, until it is acknowledged.
 final class SteadyLoad {
+    /// What the clients do.
+    private enum Work {
+        case creation(Model)
+        /// Each counts up a variable of its own instance, and so stays with the group of that.
+        case counting(instances: [Int64])
+    }
+
+    private static let variable = "count"
     private static let retryPauseNanoseconds: UInt64 = 5_000_000
     private static let silenceLimitSeconds = 60.0
 
     private struct Client {
         var connection: Connection?
+        var endpoint: Endpoint?
         var isSent = false
         var request: [UInt8] = []
         var retryTime: UInt64 = 0
@@ -16,21 +25,33 @@ final class SteadyLoad {
         var number = 0
     }
 
-    private let model: Model
+    private let work: Work
     private let cluster: ThalwegCluster
     private var clients: [Client]
     private var watched: [pollfd] = []
     private var isEnding = false
-    /// When commands were acknowledged, in order.
+    /// A node that no further request is sent to.
+    var avoided: Endpoint?
+    /// When the load began, and then when commands were acknowledged, in order.
     private(set) var times: [UInt64] = []
-    /// The keys of all acknowledged instances.
+    /// The key of the instance of each acknowledged command, in order.
     private(set) var keys: [Int64] = []
     /// Answers and broken connections after which a request was repeated.
     private(set) var repetitions = 0
 
-    init(_ cluster: ThalwegCluster, _ model: Model, clients count: Int) {
+    /// Clients that create instances.
+    convenience init(_ cluster: ThalwegCluster, _ model: Model, clients count: Int) {
+        self.init(cluster, work: .creation(model), clients: count)
+    }
+
+    /// One client for each of these instances, which sets a variable there again and again.
+    convenience init(_ cluster: ThalwegCluster, countingIn instances: [Int64]) {
+        self.init(cluster, work: .counting(instances: instances), clients: instances.count)
+    }
+
+    private init(_ cluster: ThalwegCluster, work: Work, clients count: Int) {
         self.cluster = cluster
-        self.model = model
+        self.work = work
         self.clients = (0..<count).map { Client(turn: $0) }
         self.times = [monotonicNanoseconds()]
     }
@@ -65,21 +86,42 @@ final class SteadyLoad {
         while self.clients.contains(where: { !$0.request.isEmpty }) { try self.advance() }
     }
 
+    /// Checks, after `finish`, that each variable that was counted up has the value that was acknowledged last.
+    func requireCounts(_ verification: Verification) throws {
+        guard case .counting(let instances) = self.work else { return }
+        for (instance, client) in zip(instances, self.clients) {
+            try verification.requireVariable(Self.variable, of: instance, value: "\(client.number)")
+        }
+    }
+
+    private func request(of index: Int) -> [UInt8] {
+        let number = self.clients[index].number
+        // The start tells loads on the same cluster apart.
+        let key = "Idempotency-Key: bench-\(self.times[0])-\(index)-\(number)\r\n"
+        let writer = RequestWriter(Endpoint(port: 0))
+        switch self.work {
+        case .creation(let model):
+            return writer.post("/v2/process-instances", Array(model.creationBody.utf8), fields: key)
+        case .counting(let instances):
+            return writer.variable(Self.variable, of: instances[index], value: "\(number)", fields: key)
+        }
+    }
+
     private func sendIfDue(_ index: Int, _ now: UInt64) {
         guard !self.clients[index].isSent, self.clients[index].retryTime <= now else { return }
-        if self.clients[index].connection == nil {
-            let endpoints = self.cluster.endpoints
+        if self.clients[index].connection == nil || self.clients[index].endpoint == self.avoided {
+            let endpoints = self.cluster.endpoints.filter { $0 != self.avoided }
             guard !endpoints.isEmpty else { return }
             let endpoint = endpoints[self.clients[index].turn % endpoints.count]
             self.clients[index].connection = try? Connection(endpoint)
+            self.clients[index].endpoint = endpoint
         }
         guard let connection = self.clients[index].connection else { return self.tryElsewhere(index, now) }
         if self.clients[index].request.isEmpty {
             if self.isEnding { return }
             self.clients[index].number += 1
-            let key = "Idempotency-Key: bench-\(index)-\(self.clients[index].number)\r\n"
-            self.clients[index].request = RequestWriter(Endpoint(port: 0))
-                .post("/v2/process-instances", Array(self.model.creationBody.utf8), fields: key)
+            let request = self.request(of: index)
+            self.clients[index].request = request
         }
         guard (try? connection.send(self.clients[index].request, isWaiting: true)) == true else {
             return self.tryElsewhere(index, now)
@@ -91,17 +133,16 @@ final class SteadyLoad {
         guard let connection = self.clients[index].connection else { return }
         let answer: (status: Int, key: Int64?)?
         do {
-            answer = try connection.receive(isWaiting: false) { status, body in
-                var key: Int64?
-                ByteSearch.integers(after: "\"processInstanceKey\":\"", in: body) { key = $0 }
-                return (status, key)
+            answer = try connection.receive(isWaiting: false) { status, body -> (status: Int, key: Int64?) in
+                if case .counting(let instances) = self.work { return (status, instances[index]) }
+                return (status, ByteSearch.instanceKey(in: body))
             }
         } catch {
             return self.tryElsewhere(index, monotonicNanoseconds())
         }
         guard let answer else { return }
         let now = monotonicNanoseconds()
-        guard answer.status == 200, let key = answer.key else { return self.tryElsewhere(index, now) }
+        guard (200..<300).contains(answer.status), let key = answer.key else { return self.tryElsewhere(index, now) }
         self.times.append(now)
         self.keys.append(key)
         self.clients[index].isSent = false

@@ -32,24 +32,23 @@ final class ThalwegCluster {
         /// Where clients reach it; nil while it does not run.
         var endpoint: Endpoint? { self.server.map { Endpoint(host: self.place.clientHost, port: $0.port) } }
 
-        /// What a node says about the group of process instances; nil while it does not answer.
-        func status() throws -> GroupStatus? {
+        /// What a node says about a group of process instances; nil while it does not answer.
+        func status(group number: Int = ThalwegCluster.group) throws -> GroupStatus? {
             guard let endpoint = self.endpoint, let client = try? SequentialClient(endpoint) else { return nil }
             let answer = try client.json(client.requests.get("/thalweg/v1/cluster/status"))
             for value in answer.objectValue?["groups"]?.arrayValue ?? [] {
-                guard let group = value.objectValue, group["group"]?.int64Value == Int64(ThalwegCluster.group),
+                guard let group = value.objectValue, group["group"]?.int64Value == Int64(number),
                     let commitIndex = group["commitIndex"]?.int64Value,
                     let appliedIndex = group["appliedIndex"]?.int64Value
                 else { continue }
                 return GroupStatus(
                     leader: group["leader"]?.int64Value.map { Int($0) },
                     commitIndex: Int(commitIndex),
-                    appliedIndex: Int(appliedIndex)
+                    appliedIndex: Int(appliedIndex),
+                    hasReplica: group["role"]?.stringValue != "none"
                 )
             }
-            throw BenchError(
-                "Expected the status of group \(ThalwegCluster.group) of node \(self.number), but got \(answer)"
-            )
+            throw BenchError("Expected the status of group \(number) of node \(self.number), but got \(answer)")
         }
 
         /// How often its log has this text.
@@ -61,6 +60,8 @@ final class ThalwegCluster {
         var leader: Int?
         var commitIndex: Int
         var appliedIndex: Int
+        /// A node without one knows the leader, but its indexes stand still.
+        var hasReplica: Bool
     }
 
     let executable: String
@@ -196,22 +197,29 @@ final class ThalwegCluster {
         return endpoint
     }
 
-    /// Whether all running nodes name the same running leader and none is more than `lag` entries behind it.
-    func isLevel(lag: Int = 0) throws -> Bool {
-        let found = try self.runningNodes.map { try self.status(of: $0) }
+    /// Whether all running nodes name the same running leader and no replica is more than `lag` entries behind it.
+    func isLevel(lag: Int = 0, group: Int = ThalwegCluster.group) throws -> Bool {
+        let found = try self.runningNodes.map { try $0.status(group: group) }
         let statuses = found.compactMap { $0 }
         guard statuses.count == found.count, let leader = statuses.first?.leader,
             statuses.allSatisfy({ $0.leader == leader }), self.runningNodes.contains(where: { $0.number == leader }),
-            let most = statuses.map(\.commitIndex).max(), let least = statuses.map(\.appliedIndex).min()
+            let most = statuses.map(\.commitIndex).max(),
+            let least = statuses.filter(\.hasReplica).map(\.appliedIndex).min()
         else { return false }
         return most - least <= lag
     }
 
     /// Waits until all running nodes are level and answer that they are ready.
-    func waitUntilLevel(lag: Int = 0, meanwhile: () throws -> Void = { try pause(seconds: 0.01) }) throws {
+    func waitUntilLevel(
+        lag: Int = 0,
+        group: Int = ThalwegCluster.group,
+        meanwhile: () throws -> Void = { try pause(seconds: 0.01) }
+    ) throws {
         let end = monotonicNanoseconds() + .nanoseconds(seconds: Self.readyLimitSeconds)
         while true {
-            if try self.isLevel(lag: lag), try self.runningNodes.allSatisfy({ try self.isReady($0) }) { return }
+            if try self.isLevel(lag: lag, group: group), try self.runningNodes.allSatisfy({ try self.isReady($0) }) {
+                return
+            }
             guard monotonicNanoseconds() < end else {
                 let log = self.nodes.map { "node \($0.number): " + (Files.text($0.logPath) ?? "").suffix(1_000) }
                 throw BenchError(

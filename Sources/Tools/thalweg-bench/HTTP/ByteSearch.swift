@@ -17,6 +17,13 @@ enum ByteSearch {
         return nil
     }
 
+    /// The key of the instance that an answer is about.
+    static func instanceKey(in bytes: UnsafeRawBufferPointer) -> Int64? {
+        var key: Int64?
+        Self.integers(after: "\"processInstanceKey\":\"", in: bytes) { key = $0 }
+        return key
+    }
+
     /// Calls `visit` with every integer that follows `pattern`, for example each key behind `"jobKey":"`. A quote
     /// inside of a JSON string is escaped, so a pattern that begins and ends with one matches members alone.
     static func integers(

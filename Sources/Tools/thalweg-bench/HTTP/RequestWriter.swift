@@ -28,6 +28,13 @@ struct RequestWriter {
 
     func post(_ path: String, _ body: String) -> [UInt8] { self.post(path, Array(body.utf8)) }
 
+    /// Sets one variable of an instance.
+    /// - Parameter value: as JSON.
+    func variable(_ name: String, of instance: Int64, value: String, fields: String = "") -> [UInt8] {
+        let body = #"{"variables":{"\#(name)":\#(value)}}"#
+        return self.post("/v2/element-instances/\(instance)/variables", Array(body.utf8), method: "PUT", fields: fields)
+    }
+
     /// A deployment of one model.
     func deployment(fileName: String, model: [UInt8]) -> [UInt8] {
         let boundary = "thalweg-bench-part"

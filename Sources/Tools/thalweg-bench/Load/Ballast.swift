@@ -6,15 +6,25 @@ struct Ballast {
 
     let megabytes: Int
 
+    /// How many instances it takes.
+    var count: Int { max(1, self.megabytes * 1_000_000 / Self.variableBytes) }
+
     /// - Returns: how many instances that took.
     func create(_ model: Model, at endpoints: [Endpoint]) throws -> Int {
-        let count = max(1, self.megabytes * 1_000_000 / Self.variableBytes)
-        _ = try Creation(count: count, clients: Self.clients).run(endpoints, body: self.body(model))
-        return count
+        let body = "{\"processDefinitionId\":\"\(model.processID)\",\"variables\":{\"text\":\(Self.value())}}"
+        _ = try Creation(count: self.count, clients: Self.clients).run(endpoints, body: body)
+        return self.count
     }
 
-    /// Text that does not shrink much, the same in each run.
-    private func body(_ model: Model) -> String {
+    /// Gives the variable to instances that wait already, so that the caller chooses the group.
+    func fill(_ instances: [Int64], at endpoints: [Endpoint]) throws {
+        let (writer, value) = (RequestWriter(endpoints[0]), Self.value())
+        try RequestSeries(count: instances.count, clients: Self.clients, outcome: "set variable")
+            .run(endpoints, request: { writer.variable("text", of: instances[$0], value: value) })
+    }
+
+    /// A JSON string that does not shrink much, the same in each run.
+    private static func value() -> String {
         var state: UInt64 = 0x9E37_79B9_7F4A_7C15
         var text: [UInt8] = []
         text.reserveCapacity(Self.variableBytes)
@@ -25,7 +35,6 @@ struct Ballast {
             state ^= state << 17
             text.append(digits[Int(state >> 58)])
         }
-        let variable = String(decoding: text, as: UTF8.self)
-        return "{\"processDefinitionId\":\"\(model.processID)\",\"variables\":{\"text\":\"\(variable)\"}}"
+        return "\"\(String(decoding: text, as: UTF8.self))\""
     }
 }

@@ -10,26 +10,26 @@ struct Creation {
 
     /// The same with another body, by clients spread over several nodes.
     func run(_ endpoints: [Endpoint], body: String) throws -> Double {
-        let pool = try ClientPool(endpoints, count: self.clients)
-        let request = pool.requests.post("/v2/process-instances", body)
-        let start = monotonicNanoseconds()
-        var watch = LoadWatch(start: start)
-        var sent = min(self.clients, self.count)
-        var created = 0
-        for client in 0..<sent { try pool.send(request, on: client) }
-        while created < self.count {
-            try pool.poll(milliseconds: 200) { answer in
-                guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "created instance") }
-                created += 1
-                if sent < self.count {
-                    sent += 1
-                    try pool.send(request, on: answer.client)
-                }
+        let request = RequestWriter(endpoints[0]).post("/v2/process-instances", body)
+        return Double(self.count) / max(try self.series.run(endpoints, request: { _ in request }), 1e-9)
+    }
+
+    /// - Returns: the keys of the instances.
+    func keys(_ model: Model, at endpoints: [Endpoint]) throws -> [Int64] {
+        let request = RequestWriter(endpoints[0]).post("/v2/process-instances", model.creationBody)
+        var keys: [Int64] = []
+        try self.series.run(
+            endpoints,
+            request: { _ in request },
+            answered: { _, body in
+                if let key = ByteSearch.instanceKey(in: body) { keys.append(key) }
             }
-            let progress = "\(created) of \(self.count) waiting instances created"
-            try watch.check(finishedRequests: created, progress)
-        }
-        return Double(created) / max((monotonicNanoseconds() - start).seconds, 1e-9)
+        )
+        return keys
+    }
+
+    private var series: RequestSeries {
+        RequestSeries(count: self.count, clients: self.clients, outcome: "created instance")
     }
 }
 

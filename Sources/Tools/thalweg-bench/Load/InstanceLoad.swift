@@ -116,7 +116,7 @@ final class InstanceLoad {
     /// Runs the load.
     /// - Parameter everySecond: called about once a second, also while the open instances are finished.
     /// - Parameter isOver: ends the load before its time.
-    func run(everySecond: () throws -> Void = {}, until isOver: () -> Bool = { false }) throws -> Result {
+    func run(everySecond: () throws -> Void = {}, until isOver: () throws -> Bool = { false }) throws -> Result {
         let start = monotonicNanoseconds()
         self.startTime = start
         let countingStart = start + .nanoseconds(seconds: self.settings.warmUpSeconds)
@@ -135,7 +135,7 @@ final class InstanceLoad {
                 actualStart = now
                 consumption = self.consumptionSoFar
             }
-            if self.isCreating, now >= end || self.createdCount >= self.settings.instanceLimit || isOver() {
+            if self.isCreating, try now >= end || self.createdCount >= self.settings.instanceLimit || isOver() {
                 self.isCreating = false
                 self.isCounting = false
                 self.result.seconds = (now - actualStart).seconds

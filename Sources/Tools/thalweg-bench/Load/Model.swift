@@ -20,7 +20,7 @@ struct Model {
         self.jobType = jobType
     }
 
-    private init(processID: String, jobType: String, text: String) {
+    init(processID: String, jobType: String, text: String) {
         self.processID = processID
         self.jobType = jobType
         self.text = text

@@ -5,9 +5,10 @@ import ProcessKit
 func monotonicNanoseconds() -> UInt64 { UInt64(MonotonicClock.nanoseconds()) }
 
 /// The processor time that this thread has used, in nanoseconds: other programs hardly change it.
-func processorNanoseconds() -> UInt64 {
+/// - Parameter clock: that of another thread or process, if not this one is meant.
+func processorNanoseconds(clock: clockid_t = CLOCK_THREAD_CPUTIME_ID) -> UInt64 {
     var time = timespec()
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+    clock_gettime(clock, &time)
     return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
 }
 

@@ -16,6 +16,8 @@ struct ProcessFacts {
     /// Files and sockets.
     var openFiles: Int { Files.names(in: self.folder + "/fd").count }
 
+    var threads: Int { Files.names(in: self.folder + "/task").count }
+
     /// Processor time of all threads in seconds, in user and in kernel mode.
     var processorSeconds: Double {
         // The name in field 2 may hold anything; it ends at the last parenthesis.

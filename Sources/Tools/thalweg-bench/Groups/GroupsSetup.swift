@@ -1,0 +1,91 @@
+/// What all measurements of groups begin with.
+struct GroupsSetup {
+    /// The name of the detail that says how full the processor was.
+    static let coresUsed = "cores used"
+    private static let creators = 16
+    private static let creationAttempts = 100
+
+    let launcher: ServerLauncher
+    let folder: TemporaryFolder
+    let model: Model
+    let load: InstanceLoad.Settings
+    /// How often the sides of a comparison take their turns.
+    let turns: Int
+
+    /// Starts a new cluster, and waits until its groups are in place.
+    func cluster(
+        groups: Int,
+        at places: [NodePlace] = GroupsSetup.places(3),
+        options: [String] = []
+    ) throws -> ThalwegCluster {
+        Progress.line("starting \(places.count) nodes, groups: \(groups)")
+        let executable = self.launcher.executable
+        let cluster = try ThalwegCluster(executable, in: self.folder, at: places, groups: groups, options: options)
+        try Placement.waitForRest(at: cluster.endpoints[0])
+        return cluster
+    }
+
+    /// For so many nodes with nothing between them.
+    static func places(_ count: Int) -> [NodePlace] { Array(repeating: NodePlace(), count: count) }
+
+    static func verification(_ cluster: ThalwegCluster) throws -> Verification {
+        Verification(client: try SequentialClient(cluster.leaderEndpoint()))
+    }
+
+    /// Deploys a model that is new to the cluster, creates and completes instances through all nodes, and checks them.
+    /// - Parameter limit: holds during the load alone.
+    static func throughput(
+        _ settings: InstanceLoad.Settings,
+        of model: Model,
+        on cluster: ThalwegCluster,
+        limit: ProcessorLimit? = nil
+    ) throws -> InstanceLoad.Result {
+        let definitionKey = try cluster.deploy(model)
+        let processIDs = cluster.processIDs
+        let load = try InstanceLoad(settings, model: model, endpoints: cluster.endpoints, processIDs: processIDs)
+        let result: InstanceLoad.Result
+        if let limit {
+            result = try limit.within(processIDs) { try load.run() }
+        } else {
+            result = try load.run()
+        }
+        try Self.verification(cluster).requireCompleted(load.instanceKeys, definitionKey: definitionKey)
+        return result
+    }
+
+    /// The rate of such a load, first of whose details is what servers and load generator used together.
+    static func measurement(_ id: String, _ title: String, _ result: InstanceLoad.Result) -> Measurement {
+        var measurement = ThroughputMeasurement.measurement(id, title, result)
+        if let used = result.consumption, result.seconds > 0 {
+            measurement.details.insert(Self.cores(used, seconds: result.seconds), at: 0)
+        }
+        return measurement
+    }
+
+    static func cores(_ used: Consumption, seconds: Double) -> Measurement.Detail {
+        let total = used.serverProcessorSeconds + used.ownProcessorSeconds
+        return Measurement.Detail(name: Self.coresUsed, value: total / seconds, unit: .ratio)
+    }
+
+    /// Creates waiting instances until each of the `wanted` groups has `count`: clients cannot name a group, but what
+    /// they do with an instance goes to its group.
+    /// - Parameter groups: how many the cluster has.
+    /// - Returns: the keys of `count` instances of each wanted group, and those of all that were created.
+    static func instances(
+        _ count: Int,
+        inEachOf wanted: ClosedRange<Int>,
+        among groups: Int,
+        of model: Model,
+        on cluster: ThalwegCluster
+    ) throws -> (chosen: [Int64], all: [Int64]) {
+        var all: [Int64] = []
+        for _ in 0..<Self.creationAttempts {
+            let found: [[Int64]] = wanted.map { group in all.filter { Placement.group(ofKey: $0) == group } }
+            let missing = count - (found.map(\.count).min() ?? 0)
+            if missing <= 0 { return (found.flatMap { Array($0.prefix(count)) }, all) }
+            let creation = Creation(count: missing * groups, clients: Self.creators)
+            all.append(contentsOf: try creation.keys(model, at: cluster.endpoints))
+        }
+        throw BenchError("Expected \(count) of \(all.count) instances in each of the groups \(wanted), but got fewer")
+    }
+}

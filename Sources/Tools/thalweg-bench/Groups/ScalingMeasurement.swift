@@ -1,0 +1,133 @@
+/// Instances created and completed with more groups or more nodes, against fewer.
+struct ScalingMeasurement {
+    /// Throughput against one group, by the number of groups.
+    private static let latencyBoundAims = [(groups: 2, ratio: 1.9), (groups: 4, ratio: 3.6), (groups: 8, ratio: 6.5)]
+    /// As many for each node, of three and of six.
+    private static let nodeBoundGroups = 6
+    /// How many times the usual clients it takes to keep six nodes busy.
+    private static let nodeBoundClients = 3
+    private static let searches = 200
+
+    let setup: GroupsSetup
+
+    private func load(timesClients factor: Int) -> InstanceLoad.Settings {
+        var settings = self.setup.load
+        settings.creators *= factor
+        settings.workers *= factor
+        return settings
+    }
+
+    /// With one batch in flight over slow links each group waits, so more groups should do more.
+    /// - Parameter delay: milliseconds between the nodes.
+    func latencyBound(delay: Int, _ report: inout Report) throws {
+        let id = "groups.latency-bound"
+        guard let network = try DelayedNetwork.make(id, delay: delay, in: self.setup.folder, &report) else { return }
+        defer { withExtendedLifetime(network) {} }
+        let counts = [1] + Self.latencyBoundAims.map { $0.groups }
+        var rounds = Rounds()
+        for _ in 0..<self.setup.turns {
+            for groups in counts {
+                let result = try network.hub.within { try self.delayedTurn(groups: groups, at: network.places) }
+                let title = "created and completed, \(delay) ms between nodes, groups: \(groups)"
+                rounds.add(GroupsSetup.measurement("\(id).\(groups)", title, result))
+            }
+        }
+        for median in rounds.medians { report.add(median) }
+        for (groups, limit) in Self.latencyBoundAims {
+            let (side, aim) = ("\(id).\(groups)", Aim(direction: .atLeast, limit: limit))
+            let title = "\(groups) groups against one, \(delay) ms between nodes"
+            var ratio = try rounds.ratio("\(side).ratio", title, of: side, to: "\(id).1", aim: aim)
+            // The aim holds until the processor is full.
+            let details = rounds.median(side)?.details ?? []
+            ratio.details += details.filter { $0.name == GroupsSetup.coresUsed }
+            report.add(ratio)
+        }
+    }
+
+    private func delayedTurn(groups: Int, at places: [NodePlace]) throws -> InstanceLoad.Result {
+        let cluster = try self.setup.cluster(groups: groups, at: places, options: ["--open-batches", "1"])
+        defer { cluster.stop() }
+        var settings = self.load(timesClients: groups)
+        settings.openLimit *= groups
+        return try GroupsSetup.throughput(settings, of: self.setup.model, on: cluster)
+    }
+
+    /// With a small share of a processor for each node, more nodes should do more.
+    func nodeBound(percent: Int, _ report: inout Report) throws {
+        let id = "groups.node-bound"
+        let limit = ProcessorLimit(percent: percent)
+        // Both run all the time, since spreading the leaders takes longer than the turns.
+        let clusters = try [3, 6].map { nodes in
+            try self.setup.cluster(groups: Self.nodeBoundGroups, at: GroupsSetup.places(nodes))
+        }
+        defer { for cluster in clusters { cluster.stop() } }
+        var rounds = Rounds()
+        try Placement.waitForSpread(at: clusters.map { $0.endpoints[0] })
+        for turn in 0..<self.setup.turns {
+            for cluster in clusters {
+                let nodes = cluster.nodes.count
+                let settings = self.load(timesClients: Self.nodeBoundClients)
+                let model = self.setup.model.copy(named: "turn\(turn)")
+                let before = try Placement.read(at: cluster.endpoints[0]).groups
+                let result = try GroupsSetup.throughput(settings, of: model, on: cluster, limit: limit)
+                let after = try Placement.read(at: cluster.endpoints[0]).groups
+                let title = "created and completed, \(nodes) nodes with \(percent) % of a core each (\(limit.means))"
+                var measurement = GroupsSetup.measurement("\(id).\(nodes)", title, result)
+                measurement.add("allowed to the servers", Double(nodes * percent) / 100, .cores)
+                let changes = zip(before, after).filter { $0.0.leader != $0.1.leader }
+                measurement.add("groups with another leader", Double(changes.count), .count)
+                rounds.add(measurement)
+            }
+        }
+        for median in rounds.medians { report.add(median) }
+        let aim = Aim(direction: .atLeast, limit: 1.9)
+        report.add(try rounds.ratio("\(id).ratio", "6 nodes against 3", of: "\(id).6", to: "\(id).3", aim: aim))
+    }
+
+    /// With nothing but the processor to hold the nodes back, more groups should do no less. What the load leaves is
+    /// searched.
+    func unlimited(showsRates: Bool, showsSearches: Bool, _ report: inout Report) throws {
+        var rounds = Rounds()
+        for _ in 0..<self.setup.turns {
+            for groups in [1, 8] {
+                let cluster = try self.setup.cluster(groups: groups)
+                defer { cluster.stop() }
+                let result = try GroupsSetup.throughput(self.setup.load, of: self.setup.model, on: cluster)
+                let title = "created and completed, groups: \(groups)"
+                if showsRates { rounds.add(GroupsSetup.measurement("groups.unlimited.\(groups)", title, result)) }
+                if showsSearches { rounds.add(try Self.search(cluster, groups: groups)) }
+            }
+        }
+        for median in rounds.medians { report.add(median) }
+        if showsRates {
+            let (id, aim) = ("groups.unlimited", Aim(direction: .atLeast, limit: 0.9))
+            report.add(try rounds.ratio("\(id).ratio", "8 groups against one", of: "\(id).8", to: "\(id).1", aim: aim))
+        }
+        if showsSearches {
+            let (id, aim) = ("groups.search", Aim(direction: .atMost, limit: 2))
+            let title = "a search over 8 groups against one"
+            report.add(try rounds.ratio("\(id).ratio", title, of: "\(id).8", to: "\(id).1", aim: aim))
+        }
+    }
+
+    /// The median time of a search for the newest 50 instances.
+    private static func search(_ cluster: ThalwegCluster, groups: Int) throws -> Measurement {
+        let client = try SequentialClient(cluster.leaderEndpoint())
+        let body = #"{"sort":[{"field":"startDate","order":"DESC"}],"page":{"limit":50}}"#
+        let request = client.requests.post("/v2/process-instances/search", body)
+        var times: [Double] = []
+        for _ in 0..<Self.searches {
+            var keys: Set<Int64> = []
+            let start = monotonicNanoseconds()
+            let (status, _) = try client.exchange(request) { page in
+                ByteSearch.integers(after: "\"processInstanceKey\":\"", in: page) { _ = keys.insert($0) }
+            }
+            times.append((monotonicNanoseconds() - start).seconds * 1e6)
+            guard status == 200, keys.count == 50 else {
+                throw BenchError("Expected 50 different instances, but got status \(status) and \(keys.count)")
+            }
+        }
+        let title = "a search of 50 rows, groups: \(groups)"
+        return Measurement(id: "groups.search.\(groups)", title: title, medianOf: times, unit: .microseconds)
+    }
+}
