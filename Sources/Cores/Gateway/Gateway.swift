@@ -83,7 +83,7 @@ package struct GroupStatus: Hashable, Sendable {
     package var leader: UInt64? = nil
     /// What this node is in the group: `leader`, `follower`, `candidate`, `learner` or `none`.
     package var role = ""
-    /// What this node's state comes to at its applied index, for comparison between nodes; 32 hexadecimal digits.
+    /// What this node's state came to when it was last saved, for comparison between nodes; 32 hexadecimal digits.
     package var digest: String? = nil
     /// How sure it is that this node's state is right.
     package var state = StateStanding.sound

@@ -33,6 +33,10 @@ package struct PlacementView: Hashable, Sendable {
         package var isUnderWay: Bool
         /// How many entries the new replica lacks; nil before it is a member.
         package var behind: Int?
+        /// How much of its snapshot is made, or has arrived; nil while nothing is being copied.
+        package var copiedBytes: Int64?
+        /// Of the snapshot; nil until it is made.
+        package var totalBytes: Int64?
 
         package init(_ group: GroupID, from: [NodeID], to: [NodeID], isUnderWay: Bool) {
             self.group = group

@@ -8,6 +8,12 @@ struct CommandQueue {
     enum Item {
         case client(SubmittedRequest)
         case scheduled(InternalCommand)
+
+        /// What group 0 sends, and what the leader decides itself, such as a quarantine of just that.
+        var passesHold: Bool {
+            guard case .scheduled(let command) = self else { return false }
+            return command.content.isFromClusterGroup || command.source == .leader
+        }
     }
 
     private enum Turn {
@@ -29,8 +35,15 @@ struct CommandQueue {
     private var continuations = HeadedList<InternalCommand>()
     private var waiting = HeadedList<SubmittedRequest>()
     private var turn = Turn.due
+    /// Set while the group may lack something that group 0 has promised to clients: all else waits.
+    var isHeld = false
 
-    var isEmpty: Bool { urgent.isEmpty && due.isEmpty && continuations.isEmpty && waiting.isEmpty }
+    /// Whether there is nothing to be taken now.
+    var isEmpty: Bool {
+        guard !isHeld else { return !urgent.contains { $0.passesHold } }
+        return urgent.isEmpty && due.isEmpty && continuations.isEmpty && waiting.isEmpty
+    }
+
     var clientCount: Int { waiting.count }
     var urgentCount: Int { urgent.count }
     var hasDue: Bool { !due.isEmpty }
@@ -46,6 +59,7 @@ struct CommandQueue {
 
     /// - Parameter takesBackground: whether what happens by itself may come now; else only what is urgent, and clients.
     mutating func next(takesBackground: Bool = true) -> Item? {
+        if isHeld { return urgent.removeFirst { $0.passesHold } }
         if let item = urgent.next() { return item }
         for _ in 0..<3 {
             let now = turn
@@ -116,6 +130,8 @@ private struct HeadedList<Item> {
         }
         return item
     }
+
+    func contains(where isWanted: (Item) -> Bool) -> Bool { items[head...].contains(where: isWanted) }
 
     mutating func removeFirst(where isWanted: (Item) -> Bool) -> Item? {
         items[head...].firstIndex(where: isWanted).map { items.remove(at: $0) }

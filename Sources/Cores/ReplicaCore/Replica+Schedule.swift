@@ -7,8 +7,8 @@ extension Replica {
     func isSomethingDue(now: GroupTime) -> Bool {
         switch nextDue {
         case .never: false
-        case .at(let due): due <= now
-        case .unknown: true
+        case .at(let due): due <= now && !queue.isHeld
+        case .unknown: !queue.isHeld
         }
     }
 

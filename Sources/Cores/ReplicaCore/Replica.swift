@@ -122,6 +122,8 @@ package final class Replica {
     var hostLetsLead = true
     /// Set by the host while nothing is to be executed: no batch begins.
     package var isExecutionHeld = false
+    /// Set by the host where the group may be passed over: then a new leader waits for the input `briefed`.
+    package var needsBriefing = false
     package internal(set) var statistics = ReplicaStatistics()
     /// Whether somebody wants to see the state at the next check entry, and whether one is to be written now.
     var isShowWanted = false
@@ -300,7 +302,7 @@ package final class Replica {
         if retryTime > time { return retryTime }
         let waiting = [parked.nextDeadline, nextBatchTime].compactMap { $0 }.min()
         // Whatever makes that possible comes with an input.
-        guard mayExecute, !isSplit else { return waiting }
+        guard mayExecute, !isSplit, !queue.isHeld else { return waiting }
         switch nextDue {
         case .unknown: return queue.isEmpty ? time : nil
         case .never: return waiting
@@ -322,7 +324,8 @@ package final class Replica {
         case .submitted(let request): submit(request)
         case .scheduled(let command):
             // Whoever sends these repeats them, or can do without.
-            if raft.role == .leader || queue.urgentCount < limits.duePerBatch {
+            let isTaken = raft.role == .leader && (!queue.isHeld || CommandQueue.Item.scheduled(command).passesHold)
+            if isTaken || queue.urgentCount < limits.duePerBatch {
                 queue.appendUrgent(.scheduled(command))
             }
         case .abandoned(let id):
@@ -355,6 +358,8 @@ package final class Replica {
         case .showState: isShowWanted = true
         case .checkStates: if raft.role == .leader { isCheckWanted = true }
         case .clusterLevel(let level): wantedLevel = level
+        case .briefed(let term, let isUpToDate):
+            if raft.role == .leader, term == raft.term { queue.isHeld = !isUpToDate }
         case .savedWasRead: hurryForReaders()
         case .saved: try endSave()
         }
@@ -457,6 +462,7 @@ package final class Replica {
         wasLeader = isLeader
         gateways.forget()
         isCheckWanted = false
+        queue.isHeld = isLeader && needsBriefing
         if isLeader {
             nextDue = .unknown
             suspended.removeAll()

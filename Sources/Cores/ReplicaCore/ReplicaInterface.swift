@@ -62,6 +62,8 @@ package enum ReplicaInput: Sendable {
     case checkStates
     /// The cluster's feature level, as group 0 has it: for the replicas of other groups, which follow.
     case clusterLevel(FeatureLevel)
+    /// Whether the leader of this term has all that group 0 has promised to clients (`ClusterBacklog`).
+    case briefed(Term, isUpToDate: Bool)
     /// Somebody has read what is saved without asking for more.
     case savedWasRead
     /// What a `save` action asked for is done, or has failed.

@@ -33,6 +33,12 @@ struct ClusterParts: Sendable {
             link: link,
             groups: base.groups,
             files: files,
+            pace: MovePace(
+                bytesPerSecond: base.configuration.moveBytesPerSecond,
+                groups: base.groups,
+                node: base.node,
+                clock: base.clock
+            ),
             logger: logger
         )
         self.settings = settings

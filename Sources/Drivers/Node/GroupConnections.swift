@@ -25,6 +25,8 @@ struct GroupConnections: Sendable {
     var clusterLevel: @Sendable () -> FeatureLevel
     /// A replica knows of another leader or of other members.
     var sightChanged: @Sendable () -> Void
+    /// Tells a new leader when it has what group 0 has for it; nil for a node that is alone.
+    var briefing: LeaderBriefing?
     /// Takes the placement table from group 0.
     var placement: KnownPlacement
     /// The node cannot go on.

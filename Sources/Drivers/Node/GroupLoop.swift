@@ -65,6 +65,7 @@ final class GroupLoop {
     }
 
     func begin() throws {
+        seeToBriefing()
         // The log is finite, and nothing is added to it meanwhile.
         try host.begin { repeat { try takeTurn([]) } while host.hasWorkLeft }
         let quarantines = try replica.quarantines
@@ -149,10 +150,17 @@ final class GroupLoop {
         }
         let step = archived.keys.isEmpty ? nil : archived.step
         guard clock.now >= host.nextTick else { return step }
+        seeToBriefing()
         if !host.isSnapshotWaiting { connections.installer?.turned(group: runner.group) }
         let level = runner.group == GroupMachine.clusterGroup ? nil : connections.clusterLevel()
         if let level, level > replica.featureLevel { inputs.append(.replica(.clusterLevel(level))) }
         return step
+    }
+
+    /// Only one of several groups in a cluster can be passed over, and a cluster may get more groups at any time.
+    private func seeToBriefing() {
+        guard !replica.needsBriefing, runner.group != .cluster, connections.briefing != nil else { return }
+        replica.needsBriefing = connections.placement.isInUse
     }
 
     /// Steps the host until its turn ends.
@@ -203,6 +211,8 @@ final class GroupLoop {
         case .forward(let command, let group): connections.route(group, command)
         case .becameLeader(let term):
             logger.info("leads its group", metadata: ["group": "\(runner.group)", "raft.term": "\(term)"])
+            guard replica.needsBriefing, let briefing = connections.briefing else { return }
+            Task { [runner] in await briefing.brief(runner, term: term) }
         case .lostLeadership: logger.notice("no longer leads its group", metadata: ["group": "\(runner.group)"])
         case .readReady(let id):
             if runner.group == .cluster { publishIdentities(isWanted: true) }
@@ -317,6 +327,8 @@ final class GroupLoop {
         placementIndex = replica.appliedIndex
         do {
             if let layout = try files.state.clusterLayout() { try connections.placement.adopt(layout) }
+            let open = try connections.placement.isInUse ? files.state.openLinks() : []
+            connections.placement.adopt(open, at: placementIndex)
         } catch {
             logger.error("the placement table cannot be read", metadata: ["error": "\(error)"])
             if (error as? any StorageFailure)?.isDamage ?? false { runner.post(.damageFound("\(error)")) }

@@ -61,6 +61,9 @@ struct NodeBase: Sendable {
 
     var node: NodeID { NodeID(folder.identity.nodeID) }
 
+    /// Nil for a node that is alone.
+    var briefing: LeaderBriefing? { link.map { LeaderBriefing(groups: groups, link: $0, clock: clock) } }
+
     var comparisonAnswers: ComparisonAnswers {
         ComparisonAnswers(groups: groups, threads: queryThreads, clock: clock)
     }

@@ -137,6 +137,9 @@ struct NodeParts: Sendable {
             send: { cluster?.link.send($0) },
             membersChanged: { group, membership in
                 if cluster?.link.membersChanged(group, membership) == true { right.set(.identity, isRaised: false) }
+                if cluster != nil, group == .cluster {
+                    MemberAddresses.keep(membership, in: base.folder.path, logger: base.logger)
+                }
             },
             installer: cluster?.snapshots,
             heldIndex: { cluster?.snapshots.heldIndex($0) ?? .max },
@@ -146,6 +149,7 @@ struct NodeParts: Sendable {
             repair: { cluster?.repairer.begin($1, for: $0) },
             clusterLevel: { base.groups.clusterLevel },
             sightChanged: { base.reports?.report() },
+            briefing: base.briefing,
             placement: base.groups.placement,
             fail: base.configuration.onFailure
         )

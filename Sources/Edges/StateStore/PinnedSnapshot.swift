@@ -70,16 +70,20 @@ package final class PinnedSnapshot: @unchecked Sendable {
     /// Makes the files, once. They are not synced: a crash makes them garbage.
     ///
     /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`, and what `pace` throws.
-    package func copy(pace: SnapshotMaker.Pace) throws -> SnapshotManifest {
+    package func copy(pace: SnapshotMaker.Pace, rest: @escaping SnapshotMaker.Rest = { _ in }) throws
+        -> SnapshotManifest
+    {
         defer { files = [] }
         // Not earlier: it reads the state as it is now, and keeps the file from holding what comes after that.
-        let check = RowCheck(live)
+        let check = RowCheck(live, rest: rest)
         check.start()
         var copies: [SnapshotFile] = []
         while !files.isEmpty {
             // Each database is let go as soon as it is copied.
             let (name, database) = files.removeFirst()
-            copies.append(try database?.copy(to: folder, name, pace) ?? SnapshotFile(name: name, in: folder))
+            copies.append(
+                try database?.copy(to: folder, name, pace) ?? SnapshotFile(name: name, in: folder, pace: pace)
+            )
         }
         try check.finish()
         return SnapshotManifest(

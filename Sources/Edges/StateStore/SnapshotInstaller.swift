@@ -130,7 +130,9 @@ package enum SnapshotInstaller {
     /// Compares a received database with its manifest, and its rows with their digest. Changes nothing.
     ///
     /// - Throws: `StateStoreError` (`invalidSnapshot`) if it is not what the manifest says, `SQLiteError`.
-    package static func check(_ file: StateFile, _ manifest: SnapshotManifest) throws {
+    package static func check(_ file: StateFile, _ manifest: SnapshotManifest, rest: SnapshotMaker.Rest = { _ in })
+        throws
+    {
         // Exclusive, for it stays without shared memory; what is read is compared with what is kept in the rows.
         let database = try Database(
             path: file.path,
@@ -154,7 +156,7 @@ package enum SnapshotInstaller {
             throw self.invalid("a state with digest \(manifest.digest)", "\(scan.expected)")
         }
         var found: StateDigest?
-        while found == nil { found = try scan.advance(rows: 100_000) }
+        while found == nil { found = try scan.advance(resting: rest) }
         guard let found, found == scan.expected else {
             throw self.invalid(
                 "rows with digest \(scan.expected)",

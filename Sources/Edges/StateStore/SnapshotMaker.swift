@@ -15,6 +15,8 @@ package enum SnapshotMaker {
     /// Told after each piece how many bytes were copied since the last call. May wait, to leave the disk to others;
     /// ends the work by throwing.
     package typealias Pace = (_ bytes: Int) throws -> Void
+    /// Told, while rows are checked, how long the last ones took. May wait, to leave the processor to others.
+    package typealias Rest = @Sendable (_ worked: Duration) -> Void
 
     /// Pins a snapshot and copies it at once into an empty folder, with links where it can (`PinnedSnapshot`).
     ///
@@ -26,6 +28,7 @@ package enum SnapshotMaker {
         history: HistoryFolder?,
         in folder: String,
         pace: Pace = { _ in },
+        rest: @escaping Rest = { _ in },
         waitForHistory: () throws -> Void = {
             throw StateStoreError(.gap, "Expected a history that is as far as the state, but got one that is behind")
         }
@@ -37,7 +40,7 @@ package enum SnapshotMaker {
             in: folder,
             mayLink: true,
             waitForHistory: waitForHistory
-        ).copy(pace: pace)
+        ).copy(pace: pace, rest: rest)
     }
 
     static func summary(of reader: Database) throws -> Summary {

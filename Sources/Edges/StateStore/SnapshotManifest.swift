@@ -24,10 +24,13 @@ package struct SnapshotFile: Hashable, Sendable {
     }
 
     /// Reads a file of a folder of the operating system.
-    /// - Throws: `FolderError`.
-    package init(name: String, in folder: String) throws {
+    /// - Throws: `FolderError`, what `pace` throws.
+    package init(name: String, in folder: String, pace: SnapshotMaker.Pace = { _ in }) throws {
         var sum = SnapshotFileSum()
-        try Folder.read("\(folder)/\(name)") { sum.add($0) }
+        try Folder.read("\(folder)/\(name)") { piece in
+            sum.add(piece)
+            try pace(piece.count)
+        }
         self = sum.file(name)
     }
 

@@ -85,7 +85,7 @@ final class RowCheck {
     private let work: StateSaving
     private let isUnwanted: SharedFlag
 
-    init(_ state: StateFile) {
+    init(_ state: StateFile, rest: @escaping SnapshotMaker.Rest) {
         let isUnwanted = SharedFlag()
         self.isUnwanted = isUnwanted
         work = StateSaving {
@@ -93,7 +93,7 @@ final class RowCheck {
             var found: StateDigest?
             while found == nil {
                 if isUnwanted.isSet { return }
-                found = try scan.advance(rows: 10_000)
+                found = try scan.advance(resting: rest)
             }
             guard let found, found != scan.expected else { return }
             throw StateStoreError(
@@ -112,6 +112,16 @@ final class RowCheck {
 
     /// - Throws: `StateStoreError` (`otherRows`), `SQLiteError`.
     func finish() throws { try work.finish() }
+}
+
+extension DigestScan {
+    /// Reads some rows more, few enough for others not to notice, and then lets `rest` wait.
+    func advance(resting rest: SnapshotMaker.Rest) throws -> StateDigest? {
+        let start = ContinuousClock.now
+        let found = try advance(rows: 2_000)
+        if found == nil { rest(start.duration(to: .now)) }
+        return found
+    }
 }
 
 /// Says to another thread that its work is not wanted any more.

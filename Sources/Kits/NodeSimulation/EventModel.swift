@@ -42,6 +42,8 @@ struct EventModel {
     private(set) var openIncidents: [Incident] = []
     private(set) var receipts: [RequestID: Receipt] = [:]
     private(set) var definitions: Set<String> = []
+    /// Instances of the process that a timer starts.
+    private var punctualInstances = 0
     /// The client's request whose receipt was the last event: right after it comes who has asked.
     private var unattributed: String?
     /// Timers and when they are due.
@@ -54,6 +56,9 @@ struct EventModel {
     var timerTriggered: (GroupTime) -> Void = { _ in }
 
     var unfinishedCount: Int { self.instances.values.count { $0.state == .active } }
+
+    /// How often a start timer has fired or is still going to.
+    var timerStarts: Int { self.punctualInstances + self.timers.keys.count { self.instancesOfTimers[$0] == nil } }
 
     /// Activations that ended with the latest batch: what is answered to a request of that batch may still name them.
     private var justEnded: Set<Key> = []
@@ -138,6 +143,7 @@ struct EventModel {
     private mutating func create(_ record: ProcessInstanceRecord, _ report: (String) -> Void) {
         if self.instances[record.key] != nil { report("instance \(record.key) is created twice") }
         self.instances[record.key] = Instance(businessID: record.businessID, state: .active)
+        if record.processID == SimulatedModels.punctualID { self.punctualInstances += 1 }
         guard let businessID = record.businessID else { return }
         if let other = self.instanceByBusinessID[businessID] {
             report("one request made two instances: \(businessID) made \(other) and \(record.key)")

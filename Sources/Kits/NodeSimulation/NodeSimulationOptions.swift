@@ -98,6 +98,7 @@ struct NodeSimulationOptions: Sendable {
         if isAlone, !scenario.disabledFaults.contains(.alone) { self.beAlone() }
         if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) { (self.hasAlarms, self.hasClusterGroup) = (true, true) }
         if self.hasClusterGroup, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
+        if let groups = scenario.groups { (self.instanceGroups, self.hasClusterGroup) = (groups, true) }
     }
 
     /// Whether a seed is of the eighth that a number chooses. This is drawn apart from all else, so that the other

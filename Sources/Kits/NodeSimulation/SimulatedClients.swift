@@ -31,6 +31,8 @@ final class SimulatedClients {
 
     private var events: EventModel? { self.world.checkers[EngineGroups.instances]?.events }
 
+    private var hasStartTimer: Bool { self.world.options.scenario.groups != nil }
+
     // MARK: Phases
 
     func begin() {
@@ -120,11 +122,12 @@ final class SimulatedClients {
     // MARK: Definitions
 
     private func deploy() {
-        let resources = SimulatedModels.allCases.map(\.resource)
+        let resources =
+            SimulatedModels.allCases.map(\.resource) + (self.hasStartTimer ? [SimulatedModels.punctual] : [])
         self.insist(.deploy(resources: resources, tenantID: defaultTenantID), key: "deploy", patience: 1_000) {
             [unowned self] outcome in
             guard case .answered(let answer) = outcome, let deployment = answer.deployment,
-                deployment.processes.count == SimulatedModels.allCases.count
+                deployment.processes.count == resources.count
             else { return self.world.violation("the deployment came to \(outcome)") }
             self.beginWork()
             self.redeploy(round: 1, earlier: [])
@@ -354,8 +357,12 @@ final class SimulatedClients {
         }
     }
 
-    /// Every group has the same definitions, and no request has made an instance in two of them.
+    /// Every group has the same definitions, and neither a request nor a timer has made an instance in two of them.
     private func checkGroups() {
+        let starts = self.world.instanceCheckers.map(\.events.timerStarts)
+        if self.hasStartTimer, starts.reduce(0, +) != 1 {
+            self.world.violation("a start timer fires once: in the groups it does so \(starts) times")
+        }
         guard self.world.options.instanceGroups > 1 else { return }
         var names: Set<String> = []
         for checker in self.world.instanceCheckers {

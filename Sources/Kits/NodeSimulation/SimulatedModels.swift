@@ -34,6 +34,18 @@ enum SimulatedModels: String, CaseIterable {
         return DeploymentResource(name: "versioned.bpmn", content: Array(text.utf8))
     }
 
+    static let punctualID = "punctual"
+
+    /// A process that a timer starts once.
+    static var punctual: DeploymentResource {
+        let text = """
+            <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t">\
+            <process id="\(punctualID)" isExecutable="true"><startEvent id="s"><timerEventDefinition>\
+            <timeCycle>R1/PT1S</timeCycle></timerEventDefinition></startEvent></process></definitions>
+            """
+        return DeploymentResource(name: "punctual.bpmn", content: Array(text.utf8))
+    }
+
     private var text: String {
         """
         <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" \

@@ -45,6 +45,8 @@ package struct ScenarioOptions: Sendable {
     package var faultLimit: Int?
     /// Simulated milliseconds with faults; nil leaves it to the scenario.
     package var faultyTime: Int?
+    /// How many groups keep instances in a world of whole nodes; nil leaves it to the seed.
+    package var groups: Int?
 
     package init() {}
 

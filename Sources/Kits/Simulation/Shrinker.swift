@@ -54,6 +54,7 @@ extension ScenarioOptions {
         for kind in self.disabledFaults.sorted() { arguments += ["--without", kind.rawValue] }
         if let limit = self.faultLimit { arguments += ["--fault-limit", "\(limit)"] }
         if let time = self.faultyTime { arguments += ["--faulty-time", "\(time)"] }
+        if let groups = self.groups { arguments += ["--groups", "\(groups)"] }
         return arguments
     }
 }

@@ -29,6 +29,8 @@ struct SimulateCommand: ParsableCommand {
     var faultLimit: Int?
     @Option(help: "Simulated milliseconds with faults.")
     var faultyTime: Int?
+    @Option(help: "Groups of instances in the scenario 'node', 1 to 8; a timer then starts an instance, too.")
+    var groups: Int?
     @Option(help: "Runs at a time.")
     var jobs = 1
     @Flag(help: "Make failing runs smaller where that is cheap.")
@@ -49,6 +51,9 @@ struct SimulateCommand: ParsableCommand {
         guard self.seeds >= 1, self.first <= UInt64.max - self.seeds else {
             throw ValidationError("Expected at least one seed below 2^64, but got \(self.seeds) from \(self.first).")
         }
+        if let groups = self.groups, !(1...8).contains(groups) {
+            throw ValidationError("Expected --groups from 1 to 8, but got \(groups).")
+        }
         _ = try self.options()
     }
 
@@ -63,6 +68,7 @@ struct SimulateCommand: ParsableCommand {
         options.disabledFaults = Set(self.without.map(FaultKind.init(rawValue:)))
         options.faultLimit = self.faultLimit
         options.faultyTime = self.faultyTime
+        options.groups = self.groups
         return options
     }
 

@@ -26,7 +26,7 @@ struct ClusterResetStateCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Where the other nodes are, if not where they were when the folder was formatted.",
+            "Where the other nodes are, if not where this node last knew them to be.",
             valueName: "id=host:port,..."
         )
     )

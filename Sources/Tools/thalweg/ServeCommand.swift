@@ -83,6 +83,14 @@ struct ServeCommand: AsyncParsableCommand {
     var groups: Int?
 
     @Option(
+        help: ArgumentHelp(
+            "MiB a second that this node copies for replicas that move. Repairs are not slowed down.",
+            valueName: "number"
+        )
+    )
+    var moveRate = 8
+
+    @Option(
         name: .long,
         help: ArgumentHelp(
             "Let time go on from where a clock that was ahead has driven it, like 90s or 2h: see the log.",
@@ -201,6 +209,10 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.objectGrace = try objects.grace()
         configuration.actsAsNextRelease = actAsNextRelease
         configuration.jobLogBytes = Int64(runner.jobLogMegabytes) << 20
+        guard (1...100_000).contains(moveRate) else {
+            throw ValidationError("Expected a --move-rate of 1 to 100000, but got \(moveRate).")
+        }
+        configuration.moveBytesPerSecond = moveRate << 20
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         try await serve(configuration, until: stop, logger: logger)

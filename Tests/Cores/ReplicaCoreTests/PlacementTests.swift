@@ -11,6 +11,7 @@ private struct PlacedCluster {
     var survey: PlacementSurvey
     var actual: [ClusterConfiguration]
     var down: Set<NodeID> = []
+    var full: Set<NodeID> = []
     private var leaders: [NodeID]
     private var round: UInt64 = 0
 
@@ -43,7 +44,8 @@ private struct PlacedCluster {
             let own = led.filter { leaders[$0] == node }.map { place in
                 GroupReport(GroupID(UInt32(place + 1)), term: 1, index: LogIndex(round), members: actual[place])
             }
-            let report = NodeReport(version: 0, visibleGroups: survey.table.counts.visible, led: own)
+            var report = NodeReport(version: 0, visibleGroups: survey.table.counts.visible, led: own)
+            report.isFull = full.contains(node)
             survey.directory.note(report, from: node, now: now)
         }
         survey.directory.tick(members: survey.members, now: now)
@@ -122,6 +124,81 @@ private struct PlacedCluster {
         cluster.run(40)
 
         #expect(cluster.loads == [4, 4, 4, 0] && cluster.survey.movesUnderWay.isEmpty)
+    }
+
+    @Test(arguments: 0...4 as ClosedRange<Int>, [1, 2, 4] as [UInt64])
+    func `a move ends though a node dies at any step of it`(step: Int, victim: UInt64) throws {
+        var cluster = PlacedCluster(nodes: 4, founders: 3, groups: 1)
+        try cluster.survey.move(1, from: NodeID(1), to: NodeID(4))
+        cluster.run(step)
+
+        cluster.down = [NodeID(victim)]
+        cluster.run(6)
+        #expect(cluster.actual[0].voters.count == 3)
+        cluster.down = []
+        cluster.run(6)
+
+        #expect(cluster.actual[0].consists(of: [NodeID(2), NodeID(3), NodeID(4)]))
+    }
+
+    @Test func `of two operators' moves both are made, unless they are of the same group`() throws {
+        var cluster = PlacedCluster(nodes: 5, founders: 3, groups: 2)
+        try cluster.survey.move(1, from: NodeID(1), to: NodeID(4))
+
+        #expect(throws: PlacementRefusal.self) { try cluster.survey.move(1, from: NodeID(2), to: NodeID(5)) }
+        try cluster.survey.move(2, from: NodeID(2), to: NodeID(5))
+        cluster.run(10)
+
+        #expect(cluster.loads == [1, 1, 2, 1, 1])
+    }
+
+    @Test func `a node of five with a full disk gets no replicas until it has room`() {
+        var cluster = PlacedCluster(nodes: 5, founders: 3, groups: 5)
+        cluster.full = [NodeID(5)]
+        cluster.run(40)
+        #expect(cluster.loads[3] >= 3 && cluster.loads[4] == 0, "\(cluster.loads)")
+
+        cluster.full = []
+        cluster.run(40)
+
+        #expect(cluster.loads.allSatisfy { $0 == 3 }, "\(cluster.loads)")
+    }
+
+    @Test func `only the copy for a move of a group that has all its replicas is throttled`() throws {
+        var cluster = PlacedCluster(nodes: 4, founders: 3, groups: 1)
+        #expect(!cluster.survey.mayThrottle(1))
+        try cluster.survey.move(1, from: NodeID(3), to: NodeID(4))
+        #expect(cluster.survey.mayThrottle(1) && cluster.survey.mayThrottle(1, to: NodeID(4)))
+        #expect(!cluster.survey.mayThrottle(1, to: NodeID(2)), "a voter that catches up")
+
+        var lagging = cluster.survey
+        let led = GroupReport(1, term: 2, index: 9_000, members: cluster.actual[0], lags: [NodeID(2): 8_000])
+        lagging.directory.note(NodeReport(version: 0, visibleGroups: 1, led: [led]), from: NodeID(1), now: 1_000)
+        cluster.survey.directory.died(NodeID(3))
+
+        #expect(!lagging.mayThrottle(1) && !cluster.survey.mayThrottle(1))
+    }
+
+    @Test func `copies share one rate, and a pause earns no burst`() {
+        var throttle = CopyThrottle(bytesPerSecond: 1_000)
+
+        let rests = ([0, 0, 900, 60_000] as [Int64]).map { throttle.rest(after: 500, now: WallTime($0)) }
+
+        #expect(rests == [500, 1_000, 600, 500])
+    }
+
+    @Test func `the progress of a move is the leader's until the new node fetches`() throws {
+        var cluster = PlacedCluster(nodes: 4, founders: 3, groups: 1)
+        try cluster.survey.move(1, from: NodeID(3), to: NodeID(4))
+        let move = try #require(cluster.survey.movesUnderWay.first)
+        #expect(cluster.survey.progress(of: move) == nil)
+
+        for (node, total) in [(1, nil), (4, 9)] as [(UInt64, Int64?)] {
+            var report = try #require(cluster.survey.directory.report(of: NodeID(node)))
+            report.copies = [CopyProgress(1, bytes: 5, total: total)]
+            cluster.survey.directory.note(report, from: NodeID(node), now: 1_000)
+            #expect(cluster.survey.progress(of: move) == report.copies.first)
+        }
     }
 
     @Test func `a group stays where an operator has put it, and nothing moves during a pause`() throws {

@@ -66,7 +66,8 @@ final class ReplicaHarness {
         engineLimits: EngineLimits = EngineLimits(),
         catalogue: Catalogue = .installed,
         time: WallTime = 1_800_000_000_000,
-        poisons: [ExecutionMark] = []
+        poisons: [ExecutionMark] = [],
+        needsBriefing: Bool = false
     ) throws {
         var limits = limits
         limits.saveMilliseconds = ReplicaHarness.saveMilliseconds
@@ -95,6 +96,7 @@ final class ReplicaHarness {
             marker: NoExecutionMarker(),
             limits: limits
         )
+        replica.needsBriefing = needsBriefing
         try step([])
         if voters.count == 1 {
             replica.campaignAlone()

@@ -2,6 +2,7 @@ import Foundation
 import Identifiers
 import Logging
 import RaftCore
+import ReplicaCore
 import Testing
 
 @testable import Node
@@ -32,6 +33,19 @@ private func members(_ nodes: UInt64...) -> Set<NodeID> { Set(nodes.map { NodeID
             #expect(second.directory(of: NodeID(2)) == "aa")
             #expect(second.directory(of: NodeID(3)) == "b\"\n")
             #expect(second.directory(of: NodeID(9)) == nil)
+        }
+    }
+
+    @Test func `the addresses of the members are known without the state, and a damaged note is passed over`() throws {
+        try withFolder { folder in
+            let addresses = [Membership.Address(node: NodeID(7), text: "new:9301")]
+            MemberAddresses.keep(Membership(addresses: addresses), in: folder, logger: quiet)
+            MemberAddresses.keep(Membership(), in: folder, logger: quiet)
+            #expect(MemberAddresses.read(in: folder).map(\.node) == [7])
+
+            try DataFolder.writeDurably("rubbish", to: "members", in: folder)
+
+            #expect(MemberAddresses.read(in: folder).isEmpty)
         }
     }
 

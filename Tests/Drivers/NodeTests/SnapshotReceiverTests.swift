@@ -57,7 +57,7 @@ private final class Senders: Sendable {
                 if Int(offset) < end { try onPiece(Array(bytes[Int(offset)..<end])) }
                 if end < bytes.count { throw NodeFailure("the connection broke") }
             },
-            check: { _, _ in },
+            check: { _, _, _ in },
             decline: { [self] _, leader in state.withLock { $0.declined.append(leader.rawValue) } }
         )
     }

@@ -52,7 +52,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
                 "1     10.0.0.1:9301  voter  yes        0,1         0      -",
                 "2     10.0.0.2:9301  voter  yes        -       1,234  -3 ms",
                 "3     10.0.0.3:9301  voter  yes        -           -      -", "",
-                "GROUP  LEADER  THIS NODE  TERM  COMMITTED  APPLIED  BEHIND  HEARD  DIGEST",
+                "GROUP  LEADER  THIS NODE  TERM  COMMITTED  APPLIED  BEHIND  HEARD  SAVED DIGEST",
                 "    1       1  follower      4         17       16   1,204  90 ms  00ff",
             ]
         )

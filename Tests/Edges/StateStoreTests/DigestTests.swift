@@ -113,7 +113,7 @@ import Testing
             "UPDATE OR REPLACE job SET jobKey = 7", "UPDATE taken_flow SET count = count + 1",
             "UPDATE taken_flow SET gateway = gateway + 1", "UPDATE outbox SET answer = x'0102' WHERE sequence > 0",
             "INSERT INTO job SELECT * FROM job WHERE true ON CONFLICT DO UPDATE SET state = 5, endTime = 9",
-            "REPLACE INTO group_link VALUES(2, 8, 8)", "UPDATE variable SET value = CAST(x'31' AS TEXT)",
+            "REPLACE INTO group_link VALUES(2, 8, 8, 0)", "UPDATE variable SET value = CAST(x'31' AS TEXT)",
         ] {
             try state.database.begin()
             try state.database.prepare(sql).run()
@@ -130,7 +130,7 @@ import Testing
         for (left, right) in [(1, 2), (2, 1), (1, 1), (2, 2)] {
             let state = try openState()
             for (key, value) in [(5, left), (6, right)] {
-                try state.database.execute("INSERT INTO group_link VALUES(\(key), \(value), \(3 - value))")
+                try state.database.execute("INSERT INTO group_link VALUES(\(key), \(value), \(3 - value), 0)")
             }
             #expect(seen.insert(state.digest).inserted)
         }

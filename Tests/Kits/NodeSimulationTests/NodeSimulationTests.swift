@@ -54,6 +54,13 @@ import Testing
         #expect(report.commands.ok > 0)
     }
 
+    @Test(arguments: [2, 8]) func `with any number of groups a timer starts one instance`(groups: Int) {
+        var options = ScenarioOptions()
+        (options.groups, options.faultyTime) = (groups, 3_000)
+
+        #expect(NodeScenario().run(seed: 46, options: options).violations == [])
+    }
+
     /// Seeds in which nodes watch each other. At the end one of them crashes, which must be told, as must its return.
     static let withAlarms: [UInt64] = [32, 36, 59, 61]
 

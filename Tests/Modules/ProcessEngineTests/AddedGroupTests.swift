@@ -76,6 +76,19 @@ import Testing
         try change(cluster) { $0.visible = 2 }
     }
 
+    @Test func `a group does not become visible without a deployment that was answered without it`() throws {
+        let cluster = try SeveralGroups(2, founded: 1)
+        try change(cluster) { $0.total = 2 }
+        try cluster.settle()
+        _ = try cluster.deploy("service-task")
+        try cluster.deliver(except: 2)
+
+        try cluster.run(.scheduled(.passOver(2, through: .max)), in: 0)
+
+        #expect(cluster.answers.count == 1)
+        #expect(throws: Rejection.self) { try change(cluster) { $0.visible = 2 } }
+    }
+
     @Test func `of two changes of the same version the second is refused`() throws {
         let cluster = try SeveralGroups(2)
         let layouts = [1, 2].map { ClusterLayoutRecord(version: 1, counts: GroupCounts(founded: 2), content: [$0]) }

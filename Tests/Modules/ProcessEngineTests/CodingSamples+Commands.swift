@@ -123,6 +123,7 @@ extension CodingSamples {
         .receive(outbox.content, sourceGroup: 0, sequence: 3), .acknowledge(targetGroup: 1, sequence: 4),
         .returnJob(key, activation: 2), .triggerTimer(key), .expireJob(key), .expireMessage(key), .continueSteps(key),
         .quarantine(subject: .transfer(sourceGroup: 0, sequence: 5), reason: text, mark: quarantine.mark),
+        .passOver(2, through: 5),
         .forgetRequests(.polls, through: 6), .closeSubmissions(GatewayID(.results, incarnation: 7), below: 8),
     ]
 

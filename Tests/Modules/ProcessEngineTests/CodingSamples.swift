@@ -556,6 +556,7 @@ enum CodingSamples {
         ("transferQueued", TransferQueued(outbox)),
         ("transferAcknowledged", TransferAcknowledged(targetGroup: 1, sequence: 2)),
         ("transferReceived", TransferReceived(sourceGroup: 0, sequence: 3)),
+        ("groupPassedOver", GroupPassedOver(targetGroup: 1, sequence: 2)),
         ("quarantined", Quarantined(quarantine)),
         ("quarantineLifted", QuarantineLifted(subject: "instance:5")),
         ("layoutChanged", LayoutChanged(placement)),

@@ -1,5 +1,6 @@
 import Identifiers
 import ProcessEngine
+import Randomness
 import Records
 import StateStore
 import Testing
@@ -40,6 +41,68 @@ import Testing
 
         #expect(cluster.answers.map(\.request) == [.client("deployment"), .client("again")])
         #expect(try cluster.deploy("service-task", key: "third")?.deployment != nil)
+    }
+
+    @Test func `a deployment is answered once without a group that is passed over, which gets it later`() throws {
+        let cluster = try SeveralGroups(3)
+        _ = try cluster.deploy("service-task")
+        cluster.underWay.removeAll { $0.to != 1 }
+        try cluster.deliver()
+
+        try cluster.run(.scheduled(.passOver(3, through: 1)), in: 0)
+        #expect(cluster.answers.isEmpty, "group 2 does not have it")
+        cluster.underWay = try cluster.outgoing(0)
+        try cluster.deliver(except: 3)
+        #expect(cluster.answers.map(\.request) == [.client("deployment")])
+
+        _ = try cluster.deploy("call", key: "later")
+        try cluster.deliver(except: 3)
+        try cluster.run(.scheduled(.passOver(3, through: 1)), in: 0)
+        #expect(cluster.answers.count == 1, "the later one was not passed over")
+        try cluster.run(.scheduled(.passOver(3, through: 2)), in: 0)
+        #expect(cluster.answers.count == 2)
+        #expect(try cluster.groups[0].state.openLinks().map { [$0.oldest, $0.link.lastPassedOver] } == [[1, 2]])
+
+        try cluster.settle()
+        #expect(cluster.answers.count == 2)
+        #expect(try cluster.groups[0].state.openLinks().isEmpty)
+        #expect(try cluster.create("service-task", in: 3)?.createdInstance != nil)
+    }
+
+    @Test(arguments: 1...8 as ClosedRange<Int>)
+    func `a start timer fires once for each occurrence, however many groups there are`(count: Int) throws {
+        var generator = SplitMix64(seed: UInt64(count))
+        let cluster = try SeveralGroups(count)
+        _ = try cluster.deploy("timer-start-cycle")
+        for _ in 0..<20 { try cluster.deliverCarelessly(&generator) }
+        try cluster.settle()
+
+        for expected in [1, 2, 3, 3] {
+            cluster.skip(milliseconds: 600_000)
+            try cluster.finish()
+            let counts = try cluster.groups.map { try Int(StateDump.count("process_instance", $0.state)) }
+            #expect(counts.reduce(0, +) == expected)
+        }
+    }
+
+    @Test(arguments: [1, 2]) func `an instance does not catch the signal that it has just thrown`(group: Int) throws {
+        let model = """
+            <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t">
+            <process id="echo" isExecutable="true"><startEvent id="s"/>
+            <intermediateThrowEvent id="t"><signalEventDefinition signalRef="go"/></intermediateThrowEvent>
+            <intermediateCatchEvent id="c"><signalEventDefinition signalRef="go"/></intermediateCatchEvent>
+            <sequenceFlow id="st" sourceRef="s" targetRef="t"/><sequenceFlow id="tc" sourceRef="t" targetRef="c"/>
+            </process><signal id="go" name="go"/></definitions>
+            """
+        let cluster = try SeveralGroups(2)
+        let resource = DeploymentResource(name: "echo.bpmn", content: Array(model.utf8))
+        try cluster.send(.deploy(resources: [resource], tenantID: defaultTenantID), to: 0)
+        try cluster.settle()
+
+        let instance = try #require(try cluster.create("echo", in: group)?.createdInstance)
+        try cluster.settle()
+
+        #expect(try cluster.groups[group].state.processInstance(instance.processInstanceKey)?.state == .active)
     }
 
     @Test func `every group has instances of its own, with keys of its own`() throws {

@@ -94,6 +94,36 @@ import Testing
         }
     }
 
+    @Test func `groups go on while another one has no quorum, be it group 0`() async throws {
+        try await TestCluster.with(groups: 2, founders: 5) { cluster in
+            try await restart([1, 2, 3, 4, 5], cluster)
+            let voters = try await operate("plan --wait 30s", cluster, node: 1)
+            let shared = try #require(voters[0].first { voters[1].contains($0) })
+            let (server, victims) = (cluster[shared], voters[1].filter { $0 != shared })
+            try await deploy(at: server)
+            let file = try Locations.contents(Locations.example("one-task"))
+
+            for node in victims { try await cluster[node].kill() }
+            async let search = server.send(Self.search)
+            try await insist(.deployment([("second.bpmn", file)]), at: server)
+            try await insist(.get("/thalweg/v1/ready"), at: server)
+            for _ in 1...4 { #expect(try await Int64(server.create("one-task")).map { $0 >> 51 } == 1) }
+            try await server.call(.post(Self.search.path + "?consistency=stale", "{}"))
+            let refused = try await search
+            #expect(refused.status == 503 && refused.text.contains("group 2 cannot be read"), "\(refused)")
+
+            for node in victims { try await onOwnThread { try cluster[node].launch() } }
+            let keys = try await create(0..<8, at: server)
+            #expect(keys.contains { (Int64($0) ?? 0) >> 51 == 2 })
+            let rows = try await insist(Self.search, at: server).items
+            #expect(rows.count == 12 && rows.allSatisfy { $0["processDefinitionVersion"].int64Value == 2 })
+
+            for node in victims + voters[0].filter({ $0 != shared }).prefix(1) { try await cluster[node].kill() }
+            try await insist(.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#), at: server)
+            try await insist(.get("/thalweg/v1/ready"), at: server)
+        }
+    }
+
     @Test func `a request that is repeated after groups were added gets its first answer`() async throws {
         try await TestCluster.with { cluster in
             try await cluster.start(1, 2, 3)

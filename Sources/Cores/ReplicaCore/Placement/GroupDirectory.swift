@@ -1,4 +1,5 @@
 package import Identifiers
+package import RaftCore
 
 /// What a node has heard of all nodes and groups, itself included. It may be out of date: a request that goes to the
 /// wrong node is turned away there.
@@ -63,6 +64,12 @@ package struct GroupDirectory: Sendable {
 
     /// What a group's leader says; nil while it has none.
     package func current(_ group: GroupID) -> GroupReport? { leader(of: group) == nil ? nil : self[group] }
+
+    /// Whether a group serves nobody, so that no other node would be a better one to ask. Not one that is electing its
+    /// first leader since this node began to listen.
+    package func isDown(_ group: GroupID, members: ClusterConfiguration, reach: MemberReach) -> Bool {
+        leader(of: group) == nil && (self[group] != nil || !reach.hasQuorum(members))
+    }
 
     /// The newest version of the placement table that any node has.
     package var newestVersion: Int64 { nodes.values.compactMap { $0.report?.version }.max() ?? 0 }

@@ -28,6 +28,20 @@ package struct GroupReport: Hashable, Sendable {
     }
 }
 
+/// How far a node is with making or fetching a snapshot of a group.
+package struct CopyProgress: Hashable, Sendable {
+    package var group: GroupID
+    package var bytes: Int64
+    /// Nil while the snapshot is being made.
+    package var total: Int64?
+
+    package init(_ group: GroupID, bytes: Int64, total: Int64?) {
+        self.group = group
+        self.bytes = bytes
+        self.total = total
+    }
+}
+
 /// What each node of a cluster with several groups tells all others, twice a second and when its leadership changes.
 package struct NodeReport: Hashable, Sendable {
     /// Of the placement table that it goes by.
@@ -37,12 +51,20 @@ package struct NodeReport: Hashable, Sendable {
     /// Whether its disk is too full for another replica.
     package var isFull: Bool
     package var led: [GroupReport]
+    package var copies: [CopyProgress]
 
-    package init(version: Int64, visibleGroups: Int, isFull: Bool = false, led: [GroupReport] = []) {
+    package init(
+        version: Int64,
+        visibleGroups: Int,
+        isFull: Bool = false,
+        led: [GroupReport] = [],
+        copies: [CopyProgress] = []
+    ) {
         self.version = version
         self.visibleGroups = visibleGroups
         self.isFull = isFull
         self.led = led
+        self.copies = copies
     }
 }
 
@@ -66,12 +88,25 @@ extension GroupReport: BinaryCodable {
     }
 }
 
+extension CopyProgress: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        writer.write(group)
+        writer.write(bytes)
+        writer.write(total) { $0.write($1) }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        self.init(try reader.group(), bytes: try reader.int64(), total: try reader.optional { try $0.int64() })
+    }
+}
+
 extension NodeReport: BinaryCodable {
     package func write(to writer: inout ByteWriter) {
         writer.write(version)
         writer.write(visibleGroups)
         writer.write(isFull)
         writer.write(list: led)
+        writer.write(list: copies)
     }
 
     package init(from reader: inout ByteReader) throws {
@@ -79,7 +114,8 @@ extension NodeReport: BinaryCodable {
             version: try reader.int64(),
             visibleGroups: try reader.int(),
             isFull: try reader.bool(),
-            led: try reader.list { try GroupReport(from: &$0) }
+            led: try reader.list { try GroupReport(from: &$0) },
+            copies: try reader.list { try CopyProgress(from: &$0) }
         )
         let numbers = [visibleGroups] + led.map { Int($0.group.rawValue) }
         if let number = numbers.first(where: { !(1...GroupCounts.limit).contains($0) }) {

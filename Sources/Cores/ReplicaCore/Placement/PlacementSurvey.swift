@@ -20,6 +20,8 @@ package struct PlacementSurvey: Sendable {
 
     /// A move to a node that has been absent for so many milliseconds is given up; a restart takes less.
     private static let targetPatience: Int64 = 30_000
+    /// A voter that lacks more entries is catching up.
+    private static let soundLag = 1_000
     /// No plan has more steps.
     private static let planLimit = 1_000
 
@@ -73,6 +75,25 @@ package struct PlacementSurvey: Sendable {
             guard let members = directory[group]?.members, !members.consists(of: row.voters) else { return nil }
             return Move(group, before: members.isJoint ? members.votersOutgoing : members.voters, after: row.voters)
         }
+    }
+
+    /// Whether the copy for a group's new replica may take its time: the group has all its replicas without it, and
+    /// none of them is waiting for the same snapshot.
+    ///
+    /// - Parameter node: the one that gets the copy; nil for whoever makes it.
+    package func mayThrottle(_ group: GroupID, to node: NodeID? = nil) -> Bool {
+        guard let report = directory.current(group), let row = table[group] else { return false }
+        let voters = report.members.allVoters
+        let coming = row.voters.filter { !voters.contains($0) }
+        guard node.map({ coming.contains($0) }) ?? !coming.isEmpty else { return false }
+        return voters.count >= table.replicationFactor
+            && voters.allSatisfy { directory.isPresent($0) && report.lags[$0] ?? 0 <= Self.soundLag }
+    }
+
+    /// How far the copy for a move is: at the node that gets it, else at the leader that makes it.
+    package func progress(of move: Move) -> CopyProgress? {
+        let nodes = move.to + (directory.leader(of: move.group).map { [$0] } ?? [])
+        return nodes.flatMap { directory.report(of: $0)?.copies ?? [] }.first { $0.group == move.group }
     }
 
     /// The moves that follow those under way, if nothing else happens.

@@ -16,6 +16,8 @@ package protocol InternalCommandKind: Hashable, Sendable, BinaryCodable {
     var mark: ExecutionMark { get }
     /// Whether a rejection only says that what it is about may not go on now; else it is a fault of ours.
     var mayBeRejected: Bool { get }
+    /// Whether it brings what group 0 has decided: a group that is behind with that executes nothing else.
+    var isFromClusterGroup: Bool { get }
     /// What is not looked for again, after this could not be carried out, until something that was put aside may go on.
     var suspended: InternalCommand? { get }
 
@@ -45,6 +47,7 @@ extension InternalCommandKind {
     package static var mayBeSent: Bool { false }
     package static var source: InternalCommandSource { .message }
     package var mayBeRejected: Bool { false }
+    package var isFromClusterGroup: Bool { false }
     package var suspended: InternalCommand? { Self.source == .state ? InternalCommand(self) : nil }
     package func payer(in state: any GroupState) throws -> Payer? { nil }
     package func putOff(until time: GroupTime) -> InternalCommand? { nil }

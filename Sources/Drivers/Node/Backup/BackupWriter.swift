@@ -55,7 +55,9 @@ struct BackupWriter: Sendable {
 
         func copyPinned() async throws {
             for (group, snapshot) in pins {
-                copies[group] = try await offload { try snapshot.copy { try pace.copied($0, into: path(of: group)) } }
+                copies[group] = try await offload {
+                    try snapshot.copy(pace: { try pace.copied($0, into: path(of: group)) })
+                }
             }
             try await chunks?.copy(blobs)
         }

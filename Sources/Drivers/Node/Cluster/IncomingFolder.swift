@@ -86,10 +86,14 @@ final class IncomingFolder: Sendable {
     /// Compares the rows of the state that has arrived with what the manifest says of them.
     ///
     /// - Throws: what the check throws.
-    func checkRows(of manifest: SnapshotManifest, by check: @escaping SnapshotReceiver.Check) async throws {
+    func checkRows(
+        of manifest: SnapshotManifest,
+        pacedBy copy: MovePace.Copy? = nil,
+        by check: @escaping SnapshotReceiver.Check
+    ) async throws {
         let file = StateFile(path: "\(path)/\(StateFile.name)")
         do {
-            try await offload { try check(file, manifest) }
+            try await offload { try check(file, manifest, { copy?.worked(for: $0) }) }
         } catch {
             // Whoever offers it again must send it again.
             state.withLock { _ = $0.verified.remove(StateFile.name) }

@@ -67,7 +67,7 @@ struct PeerRequests: Sendable {
         case .crashes(let marks):
             incoming.reply(ForwardedRequest.crashes(blame.own).encoded())
             blame.note(marks, of: incoming.peer)
-        case .snapshotWanted(let group, let wish): incoming.reply(answer(wish, group).encoded())
+        case .snapshotWanted(let group, let wish): incoming.reply(answer(wish, group, incoming.peer).encoded())
         case .stateReported(let group, let report):
             groups.post(group, .stateReported(incoming.peer, report))
             incoming.reply(ForwardedAnswer.encode(.done))
@@ -91,8 +91,9 @@ struct PeerRequests: Sendable {
     }
 
     /// For a node whose state is to be made anew.
-    private func answer(_ wish: StateWish, _ group: GroupID) -> StateAnswer {
+    private func answer(_ wish: StateWish, _ group: GroupID, _ peer: NodeID) -> StateAnswer {
         guard let known = groups[group]?.view.withLock({ $0 }) else { return .notLeader }
+        defer { if known.membership.configuration.allVoters.contains(peer) { snapshots.hurry(group) } }
         return wish.answer(isLeader: known.isLeader, isDamaged: known.damage != nil, applied: known.appliedIndex) {
             snapshots.snapshot(of: group, atLeast: wish.atLeast)
         }

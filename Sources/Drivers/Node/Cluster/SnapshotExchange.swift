@@ -32,6 +32,8 @@ final class SnapshotExchange: SnapshotInstalling {
         var departure = SnapshotDeparture()
         /// By the number of the snapshot.
         var made: [UInt64: Made] = [:]
+        /// The one that is being made, or was last.
+        var making: MovePace.Copy?
         /// What was put in place and is not in use yet: a full disk may keep the log from naming it.
         var prepared: (id: String, snapshot: InstalledSnapshot)?
     }
@@ -43,6 +45,7 @@ final class SnapshotExchange: SnapshotInstalling {
     private let receiver: SnapshotReceiver
     private let groups: NodeGroups
     private let files: GroupFiles
+    let pace: MovePace
 
     init(
         folder: DataFolder,
@@ -50,6 +53,7 @@ final class SnapshotExchange: SnapshotInstalling {
         link: ClusterLink,
         groups: NodeGroups,
         files: GroupFiles,
+        pace: MovePace,
         logger: Logger
     ) {
         self.folder = folder
@@ -57,6 +61,7 @@ final class SnapshotExchange: SnapshotInstalling {
         receiver = SnapshotReceiver(
             clock: clock,
             logger: logger,
+            pace: pace,
             download: { file, snapshot, node, offset, onPiece in
                 guard let transport = link.files else { throw NodeFailure("the node is starting") }
                 _ = try await transport.fetch(file: file, of: snapshot, from: node, offset: offset) {
@@ -71,6 +76,7 @@ final class SnapshotExchange: SnapshotInstalling {
         self.logger = logger
         self.groups = groups
         self.files = files
+        self.pace = pace
     }
 
     /// Entries after this index of a group are needed by whoever gets a snapshot of it.
@@ -111,10 +117,15 @@ final class SnapshotExchange: SnapshotInstalling {
         }
         if case .offer(let snapshot)? = action { return snapshot }
         if case .make(let number)? = action, let source {
-            startThread("snapshot-\(group)") { [self] in make(group, source, number) }
+            let copy = pace.beginMaking(group)
+            state.withLock { $0[group]?.making = copy }
+            startThread("snapshot-\(group)") { [self] in make(group, source, number, copy) }
         }
         return nil
     }
+
+    /// The snapshot that is being made of a group is needed for a repair: it is not throttled any more.
+    func hurry(_ group: GroupID) { state.withLock { $0[group]?.making }?.hurry() }
 
     /// What a log has to know of a snapshot.
     ///
@@ -128,10 +139,11 @@ final class SnapshotExchange: SnapshotInstalling {
     }
 
     /// Blocks: for a thread of its own.
-    private func make(_ group: GroupID, _ source: Source, _ number: UInt64) {
+    private func make(_ group: GroupID, _ source: Source, _ number: UInt64, _ copy: MovePace.Copy) {
         let started = clock.now
+        defer { copy.end() }
         do {
-            let made = try makeFiles(group, source, number)
+            let made = try makeFiles(group, source, number, copy)
             guard try keep(made, group, source, number) else { return }
             logger.notice(
                 "made a snapshot for a follower",
@@ -152,13 +164,15 @@ final class SnapshotExchange: SnapshotInstalling {
         }
     }
 
-    private func makeFiles(_ group: GroupID, _ source: Source, _ number: UInt64) throws -> Made {
+    private func makeFiles(_ group: GroupID, _ source: Source, _ number: UInt64, _ copy: MovePace.Copy) throws -> Made {
         let path = try source.folder.makeOutgoing(number)
         let manifest = try SnapshotMaker.make(
             group: group,
             from: source.folder.file(of: source.generation),
             history: source.history,
             in: path,
+            pace: { copy.copied($0) },
+            rest: { copy.worked(for: $0) },
             waitForHistory: { try waitForHistory(group, number) }
         )
         return Made(id: "\(group)-\(String(number, radix: 36))", manifest: manifest, folder: path)

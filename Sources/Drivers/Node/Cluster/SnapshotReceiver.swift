@@ -16,7 +16,7 @@ final class SnapshotReceiver: Sendable {
         ) async throws -> Void
 
     /// Compares the rows of a state with what a snapshot says of them.
-    typealias Check = @Sendable (StateFile, SnapshotManifest) throws -> Void
+    typealias Check = @Sendable (StateFile, SnapshotManifest, SnapshotMaker.Rest) throws -> Void
 
     private struct Group {
         var arrival = SnapshotArrival()
@@ -24,6 +24,8 @@ final class SnapshotReceiver: Sendable {
         let folder: IncomingFolder
         /// What is being fetched, or is here.
         var offer: SnapshotOffer?
+        /// Of the last fetch.
+        var copy: MovePace.Copy?
     }
 
     private static let attempts = 5
@@ -33,6 +35,7 @@ final class SnapshotReceiver: Sendable {
     private let groups = Mutex<[GroupID: Group]>([:])
     private let clock: NodeClock
     private let logger: Logger
+    private let pace: MovePace?
     private let download: Download
     private let check: Check
     /// Tells a leader that it need not wait for what it has offered.
@@ -41,12 +44,14 @@ final class SnapshotReceiver: Sendable {
     init(
         clock: NodeClock,
         logger: Logger,
+        pace: MovePace? = nil,
         download: @escaping Download,
-        check: @escaping Check = SnapshotInstaller.check,
+        check: @escaping Check = { try SnapshotInstaller.check($0, $1, rest: $2) },
         decline: @escaping @Sendable (_ group: GroupID, _ leader: NodeID) async -> Void
     ) {
         self.clock = clock
         self.logger = logger
+        self.pace = pace
         self.download = download
         self.check = check
         self.decline = decline
@@ -161,6 +166,9 @@ final class SnapshotReceiver: Sendable {
         _ group: GroupID
     ) async throws -> UInt64 {
         let kept = try folder.prepare(for: offer.manifest)
+        let copy = pace?.beginFetching(group, total: offer.manifest.totalBytes, kept: kept)
+        groups.withLock { $0[group]?.copy = copy }
+        defer { copy?.end() }
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             for (place, file) in offer.manifest.files.filter({ !folder.has($0) }).enumerated() {
                 if place >= SnapshotReceiver.filesAtOnce { try await tasks.next() }
@@ -188,7 +196,8 @@ final class SnapshotReceiver: Sendable {
             try folder.verify(file, received: received)
         }
         // Its rows are read while the history is still on its way.
-        if file.name == StateFile.name { try await folder.checkRows(of: offer.manifest, by: check) }
+        guard file.name == StateFile.name else { return }
+        try await folder.checkRows(of: offer.manifest, pacedBy: groups.withLock { $0[group]?.copy }, by: check)
     }
 
     /// - Returns: whether a part of it was here already, and what has arrived if all of it did just now.
@@ -202,9 +211,13 @@ final class SnapshotReceiver: Sendable {
         let target = try IncomingFile(path: "\(folder.path)/\(file.name)", size: file.byteCount)
         let kept = target.size
         guard kept < file.byteCount || kept == 0 else { return (true, nil) }
+        let copy = groups.withLock { $0[group]?.copy }
         for attempt in 1...SnapshotReceiver.attempts {
             do {
-                try await download(file.name, snapshot, source, target.size) { try target.append($0) }
+                try await download(file.name, snapshot, source, target.size) { piece in
+                    try target.append(piece)
+                    copy?.copied(piece.count)
+                }
                 break
             } catch {
                 // What has arrived is kept: the next attempt goes on from there.

@@ -22,6 +22,8 @@ struct StateFetch {
     /// Where the files arrive.
     let incoming: IncomingFolder
     let clock: NodeClock
+    /// Nil for a repair, which goes at full speed. With it the rows are checked here, too.
+    var pace: MovePace?
 
     /// Goes on from an action until a state is here.
     ///
@@ -82,16 +84,24 @@ struct StateFetch {
                 "Expected the state of group \(group) from \(wish.atLeast) on, but node \(peer) sent another"
             )
         }
-        _ = try incoming.prepare(for: offer.manifest)
+        let kept = try incoming.prepare(for: offer.manifest)
+        let copy = pace?.beginFetching(group, total: offer.manifest.totalBytes, kept: kept)
+        defer { copy?.end() }
         for file in offer.manifest.files where !incoming.has(file) {
             let target = try IncomingFile(path: "\(incoming.path)/\(file.name)", size: file.byteCount)
             if target.size < file.byteCount || target.size == 0 {
                 _ = try await transport.fetch(file: file.name, of: offer.id, from: peer, offset: target.size) {
                     try target.append($0.bytes)
+                    copy?.copied($0.bytes.count)
                 }
             }
             try target.finish()
             try incoming.verify(file, received: target.received(file.name))
+        }
+        if let copy {
+            try await incoming.checkRows(of: offer.manifest, pacedBy: copy) {
+                try SnapshotInstaller.check($0, $1, rest: $2)
+            }
         }
         return Result(manifest: offer.manifest, source: peer, folder: incoming.path)
     }

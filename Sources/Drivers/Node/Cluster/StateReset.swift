@@ -47,7 +47,7 @@ package struct StateReset {
     private let deadline: WallTime
 
     /// - Parameters:
-    ///   - members: where the other nodes are; nil for those that the folder was formatted with.
+    ///   - members: where the other nodes are; nil for those that the folder knows of.
     ///   - timeout: for finding the leader and for its making the snapshots; not for the transfer itself.
     /// - Throws: what is wrong, in words for the operator; then nothing was changed, or what was changed is whole.
     package static func run(
@@ -75,7 +75,8 @@ package struct StateReset {
         )
         transport.start()
         var peers: [NodeID: PeerAddress] = [:]
-        for member in members ?? settings.members where member.node != settings.nodeID {
+        for member in members ?? settings.members + MemberAddresses.read(in: folder.path)
+        where member.node != settings.nodeID {
             peers[NodeID(member.node)] = PeerAddress(host: member.address.host, port: UInt16(member.address.port))
         }
         transport.setPeers(peers)
@@ -177,7 +178,8 @@ package struct StateReset {
     static func install(
         _ manifest: SnapshotManifest,
         in folder: StateFolder,
-        over status: RaftLog.GroupStatus
+        over status: RaftLog.GroupStatus,
+        areRowsChecked: Bool = false
     ) throws -> LogWrite {
         let generation = status.stateGeneration + 1
         try SnapshotInstaller.install(
@@ -186,6 +188,7 @@ package struct StateReset {
             as: generation,
             current: status.stateGeneration,
             in: folder,
+            areRowsChecked: areRowsChecked,
             options: GroupStarter.stateOptions
         )
         return LogWrite(

@@ -35,10 +35,14 @@ extension NodeAdministration {
         view.moves = survey.movesUnderWay.map { move in
             var shown = PlacementView.Move(move.group, from: move.from, to: move.to, isUnderWay: true)
             shown.behind = move.to.first.flatMap { survey.directory[move.group]?.lags[$0] }
+            let progress = survey.progress(of: move)
+            (shown.copiedBytes, shown.totalBytes) = (progress?.bytes, progress?.total)
             return shown
         }
         view.moves += survey.plannedMoves.map { .init($0.group, from: $0.from, to: $0.to, isUnderWay: false) }
         view.obstacles = survey.obstacles
+        view.obstacles += survey.table.groups.filter(groups.placement.isBehind)
+            .map { "group \($0) is behind with deployments, and executes nothing until it has them" }
         if groups.leader(of: .cluster) == nil { view.obstacles.insert("group 0 has no leader: no move begins", at: 0) }
         return view
     }

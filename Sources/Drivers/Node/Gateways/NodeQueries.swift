@@ -11,6 +11,7 @@ package struct NodeQueries: QueryGateway {
 
     package func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
         guard groups.count > 1, !request.view.isAllInFirstGroup else {
+            try await waitForDefinitions(consistency)
             return try await placed.read(.search(request), in: groups[0], consistency).page
         }
         if let key = request.keeper {
@@ -32,9 +33,11 @@ package struct NodeQueries: QueryGateway {
             do {
                 return try await placed.read(.search(part), in: runner, consistency).page
             } catch let error as QueryError {
+                guard error.code == .unavailable else { throw error }
                 // Whoever asks for what there is gets it without a group that no node in reach has.
-                guard error.code == .unavailable, consistency == .stale, runner.isElsewhere else { throw error }
-                return nil
+                if consistency == .stale, runner.isElsewhere { return nil }
+                let name = "group \(runner.group) cannot be read"
+                throw error.reason.hasPrefix(name) ? error : QueryError(.unavailable, "\(name): \(error.reason)")
             }
         }
     }
@@ -49,11 +52,27 @@ package struct NodeQueries: QueryGateway {
         beside neighbour: Key,
         consistency: ReadConsistency
     ) async throws -> ViewRow? {
-        try await placed.read(.row(view, key), in: keeper(of: neighbour), consistency).page.rows.first
+        if neighbour.group == EngineGroups.cluster { try await waitForDefinitions(consistency) }
+        return try await placed.read(.row(view, key), in: keeper(of: neighbour), consistency).page.rows.first
     }
 
     package func definitionXML(_ key: Key, consistency: ReadConsistency) async throws -> [UInt8]? {
-        try await placed.read(.resource(key), in: groups[0], consistency).resource
+        try await waitForDefinitions(consistency)
+        return try await placed.read(.resource(key), in: groups[0], consistency).resource
+    }
+
+    /// Definitions are read in the first group, which must not say of one that was deployed that there is none.
+    private func waitForDefinitions(_ consistency: ReadConsistency) async throws {
+        let deadline = ContinuousClock.now + .seconds(5)
+        while consistency == .linearizable, placed.base.groups.placement.isBehind(EngineGroups.instances) {
+            guard ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(20))) != nil else {
+                throw QueryError(
+                    .unavailable,
+                    "group 1 cannot be read: it lacks what was deployed while it had no leader; see "
+                        + "'thalweg cluster plan', or add ?consistency=stale"
+                )
+            }
+        }
     }
 
     package func usage(of tenantID: String) async throws -> TenantUsage {

@@ -86,18 +86,33 @@ package struct NodeStatus: StatusGateway {
 
     package func notReadyReason() async -> String? {
         if let conflict = link?.conflict.reason { return conflict }
+        let directory = groups.placement.directory.withLock { $0 }
+        let down = groupsThatAreDown(directory)
         for (group, view) in groups.views {
             if let trouble = view.trouble { return trouble }
             if view.damage != nil || view.isSplit { return Self.standing(view, group: group).reason }
-            if !Self.canServe(view) { return "group \(group) has no leader that may execute commands" }
+            guard Self.canServe(view) || down.contains(group) else {
+                return "group \(group) has no leader that may execute commands"
+            }
         }
         // Once it has been heard of, a group of other nodes is no reason to keep clients from this one.
-        let directory = groups.placement.directory.withLock { $0 }
-        if let unknown = groups.all.first(where: { $0.isElsewhere && directory[$0.group] == nil }) {
+        let unheard = groups.all.filter { $0.isElsewhere && directory[$0.group] == nil }
+        if let unknown = unheard.first(where: { !down.contains($0.group) }) {
             return "this node has not heard of a leader of group \(unknown.group) yet"
         }
         if groups.placement.counts == nil { return "this node has not received the placement of groups yet" }
         return damages.trouble ?? timeTrouble
+    }
+
+    /// Those that no node can serve, as long as another group of instances has a leader: to send clients away from this
+    /// node would stop that one, too (`docs/decisions/0191`).
+    private func groupsThatAreDown(_ directory: GroupDirectory) -> Set<GroupID> {
+        guard let reach = link?.reach, groups.placement.visibleCount > 1,
+            groups.instances.contains(where: { directory.leader(of: $0.group) != nil })
+        else { return [] }
+        return Set(
+            groups.all.filter { directory.isDown($0.group, members: $0.sight.members, reach: reach) }.map(\.group)
+        )
     }
 
     /// Why timers do not run, said by the node that leads: it is the one whose clock counts.

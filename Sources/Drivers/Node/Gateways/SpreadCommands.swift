@@ -21,7 +21,9 @@ final class SpreadCommands: Sendable {
         }
         let route = router.withLock { [groups] router in
             router.follow(counts)
-            return router.route(command, key: options.idempotencyKey) { groups.leader(of: $0) != nil }
+            return router.route(command, key: options.idempotencyKey) {
+                groups.leader(of: $0) != nil && !groups.placement.isBehind($0)
+            }
         }
         switch route {
         case .to(let group): return await ask(group, command, options)

@@ -6,6 +6,10 @@ import Synchronization
 /// What this node knows of where groups should be and where they are.
 final class KnownPlacement: Sendable {
     let directory = Mutex(GroupDirectory())
+    /// As this node's replica of group 0 has it; empty in a cluster with one group of instances.
+    let backlog = Mutex(ClusterBacklog())
+    /// The snapshots that this node is making or fetching.
+    let copies = Mutex<[GroupID: CopyProgress]>([:])
     /// How many groups this node will search after a restart, whatever it learns until then.
     let keptCount: Atomic<Int>
     private let visible: Atomic<Int>
@@ -39,6 +43,18 @@ final class KnownPlacement: Sendable {
     }
 
     func see(groups count: Int) { visible.max(count, ordering: .relaxed) }
+
+    func isBehind(_ group: GroupID) -> Bool { backlog.withLock { $0.isBehind(group) } }
+
+    /// Takes what group 0 has committed of its transfers.
+    func adopt(_ open: [(link: GroupLinkRecord, oldest: Int64)], at index: LogIndex) {
+        var next = ClusterBacklog()
+        next.index = index
+        for (link, oldest) in open {
+            next.links[link.group] = .init(oldest: oldest, newest: link.lastSent, passedOver: link.lastPassedOver)
+        }
+        backlog.withLock { $0 = next }
+    }
 
     /// Takes what group 0 has committed.
     func adopt(_ layout: ClusterLayoutRecord) throws {

@@ -14,6 +14,7 @@ actor PlacementWatch {
     private enum Job: Hashable {
         case replica(GroupID)
         case members(GroupID)
+        case briefing(GroupID)
         case count
         case table
     }
@@ -28,6 +29,7 @@ actor PlacementWatch {
     private let keeper: ReplicaKeeper
     private var jobs: [Job: Task<Void, Never>] = [:]
     private var spareSince: [GroupID: WallTime] = [:]
+    private var leaderless = LeaderlessGroups()
     private var isStopped = false
 
     init(_ base: NodeBase, keeper: ReplicaKeeper) {
@@ -68,6 +70,7 @@ actor PlacementWatch {
         if groups.placement.visibleCount > groups.placement.keptCount.load(ordering: .relaxed) {
             begin(.count) { [keeper] in try await keeper.keepCount() }
         }
+        seeToBacklog()
         let survey = groups.survey
         if groups.cluster.view.withLock({ $0.isReady }) {
             let tables = survey.map { [$0.afterOpening(), $0.afterNextMove()] } ?? [groups.presentPlacement]
@@ -77,6 +80,27 @@ actor PlacementWatch {
         for runner in groups.possible.dropFirst().prefix(survey.table.rows.count) {
             seeToReplica(runner, survey)
             seeToMembers(runner, survey)
+        }
+    }
+
+    /// Group 0 stops waiting for groups without a leader. One that had a leader after all, which was paused or cut
+    /// off, is held until it has caught up.
+    private func seeToBacklog() {
+        let groups = base.groups
+        let backlog = groups.placement.backlog.withLock { $0 }
+        let directory = groups.placement.directory.withLock { $0 }
+        let overdue = leaderless.overdue(in: backlog, now: base.clock.now) { directory.leader(of: $0) != nil }
+        if !overdue.isEmpty, groups.cluster.view.withLock({ $0.isReady }) {
+            for (group, sequence) in overdue { groups.cluster.post(.scheduled(.passOver(group, through: sequence))) }
+        }
+        for group in backlog.links.keys where backlog.isBehind(group) {
+            guard let runner = groups[group], let briefing = base.briefing else { continue }
+            let (isLeader, term) = runner.view.withLock { ($0.isLeader, $0.term) }
+            guard isLeader else { continue }
+            begin(.briefing(group)) {
+                runner.post(.briefed(term, isUpToDate: false))
+                await briefing.brief(runner, term: term)
+            }
         }
     }
 

@@ -94,9 +94,16 @@ final class ReplicaKeeper: Sendable {
         let states = try starter.states(of: report.group, hasHistory: true)
         // The log may end with entries that were never committed, further than an idle group will get.
         let needed = max(min(status.lastIndex, report.index), status.hardState.commit, status.snapshot.index.next)
-        var replacement = StateReplacement(StateRepair(atLeast: needed, sources: []), from: .leader, for: base.node)
+        var replacement = StateReplacement(
+            StateRepair(atLeast: needed, sources: []),
+            from: .leader,
+            for: base.node,
+            // The leader takes its time to make a snapshot for a move.
+            timing: StateReplacement.Timing(patience: 600_000)
+        )
         let incoming = IncomingFolder(path: "\(states.path)/incoming")
-        let fetch = StateFetch(transport: transport, group: report.group, incoming: incoming, clock: base.clock)
+        var fetch = StateFetch(transport: transport, group: report.group, incoming: incoming, clock: base.clock)
+        fetch.pace = cluster.snapshots.pace
         let first = replacement.begin(members: report.members.allVoters, now: base.clock.now)
         let manifest = try await fetch.run(first, of: &replacement).manifest
         let position = manifest.position
@@ -106,7 +113,10 @@ final class ReplicaKeeper: Sendable {
                     + "ends at \(position.appliedIndex)"
             )
         }
-        try await change { [base] in try base.log.append(StateReset.install(manifest, in: states, over: status)) }
+        let isChecked = incoming.areRowsChecked(of: manifest)
+        try await change { [base] in
+            try base.log.append(StateReset.install(manifest, in: states, over: status, areRowsChecked: isChecked))
+        }
     }
 
     // MARK: Ending

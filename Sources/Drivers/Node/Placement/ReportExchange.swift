@@ -36,7 +36,8 @@ final class ReportExchange: Sendable {
                 version: placement.table?.version ?? 0,
                 visibleGroups: placement.keptCount.load(ordering: .relaxed),
                 isFull: groups.cluster.view.withLock { $0.trouble != nil },
-                led: groups.hosted.compactMap(Self.report)
+                led: groups.hosted.compactMap(Self.report),
+                copies: placement.copies.withLock { Array($0.values) }
             )
             let members = groups.membership.configuration.allMembers
             update { directory in

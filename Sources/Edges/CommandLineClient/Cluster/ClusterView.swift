@@ -211,7 +211,7 @@ struct ClusterView: Equatable, Sendable {
         var table = Table([
             .number("GROUP"), .number("LEADER"), .text("THIS NODE"), .number("TERM").dropped(2),
             .number("COMMITTED").dropped(1),
-            .number("APPLIED"), .number("BEHIND"), .number("HEARD"), .text("DIGEST"),
+            .number("APPLIED"), .number("BEHIND"), .number("HEARD"), .text("SAVED DIGEST"),
         ])
         for group in groups {
             let leader = group.digits("leader")

@@ -16,6 +16,13 @@ struct Placement: Sendable {
         return numbers.isEmpty ? "-" : numbers.map { String($0) }.joined(separator: ",")
     }
 
+    /// How far the copy for a move is; nil while there is none.
+    private static func copy(of move: JSONValue) -> String? {
+        guard let bytes = move.member("copiedBytes")?.int64Value else { return nil }
+        guard let total = move.member("totalBytes")?.int64Value else { return "\(bytes >> 20) MiB prepared" }
+        return "\(bytes >> 20) of \(total >> 20) MiB copied"
+    }
+
     var isSettled: Bool { document.member("isSettled")?.boolValue ?? false }
     /// The groups that do not serve yet.
     var creating: [String] { list("groups").filter { $0.text("state") != "serving" }.map { $0.digits("group") } }
@@ -33,7 +40,9 @@ struct Placement: Sendable {
     var progress: String {
         let count = list("moves").count
         let rest = "\(count) \(count == 1 ? "move" : "moves") to go"
-        if let move = underWay.first { return "moving group \(move.digits("group")); \(rest)" }
+        if let move = underWay.first {
+            return "moving group \(move.digits("group"))\(Self.copy(of: move).map { " (\($0))" } ?? ""); \(rest)"
+        }
         if let obstacle = obstacles.first { return obstacle }
         if let group = creating.first { return "creating group \(group)" }
         return count > 0 ? rest : "every group is where it should be"
@@ -70,7 +79,8 @@ struct Placement: Sendable {
     var moveTable: Table {
         var table = Table([.number("GROUP"), .key("FROM"), .key("TO"), .number("BEHIND"), .text("STATE")])
         for move in list("moves") {
-            table.append(["group", "from", "to", "behind"].map { Self.cell($0, of: move) } + [move.text("state")])
+            let state = move.text("state") + (Self.copy(of: move).map { ", \($0)" } ?? "")
+            table.append(["group", "from", "to", "behind"].map { Self.cell($0, of: move) } + [state])
         }
         return table
     }

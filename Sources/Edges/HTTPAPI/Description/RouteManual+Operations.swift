@@ -99,7 +99,12 @@ extension RouteManual {
             ]
         ],
         "nodes": [["nodeId replicas leads": .integer, "state": .text]],
-        "moves": [["group": .integer, "from to": [.integer], "state": .text, "behind": .integer.orNull]],
+        "moves": [
+            [
+                "group": .integer, "from to": [.integer], "state": .text,
+                "behind copiedBytes totalBytes": .integer.orNull,
+            ]
+        ],
     ]
 
     private static let differentRow: Shape = [

@@ -73,6 +73,8 @@ enum PlacementRoutes {
             writer.nodes("to", move.to)
             writer.member("state", move.isUnderWay ? "moving" : "planned")
             writer.numberOrNull("behind", move.behind)
+            writer.numberOrNull("copiedBytes", move.copiedBytes)
+            writer.numberOrNull("totalBytes", move.totalBytes)
         }
         writer.stringsMember("obstacles", view.obstacles)
         writer.endObject()

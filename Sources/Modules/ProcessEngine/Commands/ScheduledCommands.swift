@@ -7,7 +7,7 @@ extension EngineCommands {
         ReceiveTransfer.self, AcknowledgeTransfer.self, ReturnJob.self, TriggerTimer.self, PutOffTimer.self,
         ExpireJob.self, ExpireMessage.self, ContinueSteps.self, QuarantineCommand.self,
         ActOnBatchItem.self, FailBatchItem.self, CancelBatchItems.self, RemoveBatchItems.self,
-        ForgetDeletions.self,
+        ForgetDeletions.self, PassOverGroup.self,
     ]
 }
 
@@ -33,6 +33,11 @@ extension InternalCommand {
     /// Another group has what this one sent.
     package static func acknowledge(targetGroup: GroupID, sequence: Int64) -> InternalCommand {
         InternalCommand(AcknowledgeTransfer(targetGroup: targetGroup, sequence: sequence))
+    }
+
+    /// A group has no leader: what waits for it to have the transfers up to this sequence is answered without it.
+    package static func passOver(_ group: GroupID, through sequence: Int64) -> InternalCommand {
+        InternalCommand(PassOverGroup(targetGroup: group, sequence: sequence))
     }
 
     /// Executing this subject ended the process twice, failed by a fault of ours, or would never end.
@@ -159,6 +164,7 @@ struct ReceiveTransfer: EngineInternalCommand, FieldCoded {
     }
 
     var mark: ExecutionMark { ExecutionMark(kind: .transfer, id: sequence, name: "\(sourceGroup)") }
+    var isFromClusterGroup: Bool { sourceGroup == EngineGroups.cluster }
 
     func execute(in execution: Execution) throws {
         try execution.receive(content, sourceGroup: sourceGroup, sequence: sequence)
@@ -189,6 +195,26 @@ struct AcknowledgeTransfer: EngineInternalCommand, FieldCoded {
     func execute(in execution: Execution) throws {
         try execution.acknowledged(targetGroup: targetGroup, sequence: sequence)
     }
+}
+
+struct PassOverGroup: EngineInternalCommand, FieldCoded {
+    static let number: UInt8 = 99
+    static let source = InternalCommandSource.leader
+    static let blank = Self()
+
+    var targetGroup: GroupID = 0
+    var sequence: Int64 = 0
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("targetGroup", &targetGroup)
+        try visitor.field("sequence", &sequence)
+    }
+
+    var mark: ExecutionMark {
+        ExecutionMark(kind: .upkeep, id: Int64(targetGroup.rawValue), name: "passing over a group without a leader")
+    }
+
+    func execute(in execution: Execution) throws { try execution.passOver(targetGroup, through: sequence) }
 }
 
 /// Puts aside what the engine knows more of than its mark: instances get an incident.

@@ -118,30 +118,31 @@ extension Execution {
             instanceKey: instance,
             originKey: try instance.map { try origin(of: self.instance($0).record.rootInstanceKey) }
         )
-        try passOn(signal)
+        try passOn(signal, from: group)
         return signal.key
     }
 
     /// Another group of instances has a signal for this one. Who waits when it comes gets it.
-    func takeOver(_ signal: SignalRecord) throws {
+    func takeOver(_ signal: SignalRecord, from source: GroupID) throws {
         var signal = signal
         signal.key = newKey()
         signal.reached = Key(0)
         signal.instanceKey = nil
         if group != EngineGroups.instances { return try deliver(signal) }
-        try passOn(signal)
+        try passOn(signal, from: source)
     }
 
-    /// Brings a signal to all groups: one of them tells the others.
-    private func passOn(_ signal: SignalRecord) throws {
-        guard group == EngineGroups.instances else { return try tell(EngineGroups.instances, .signal(signal)) }
-        for other in try state.instanceGroups() where other != group { try tell(other, .signal(signal)) }
+    /// Brings a signal to all groups: one of them tells the others. The group that it was thrown in has it at once and
+    /// does not get it back, or the thrower would catch it if it waited for the same one next.
+    private func passOn(_ signal: SignalRecord, from source: GroupID) throws {
+        let others = try group == EngineGroups.instances ? state.instanceGroups() : [EngineGroups.instances]
+        for other in others where other != group && other != source { try tell(other, .signal(signal)) }
         try deliver(signal)
     }
 
     private func deliver(_ signal: SignalRecord) throws {
         var signal = signal
-        // Who is in another group cannot pay here; in its own the signal comes back, and it does.
+        // Who is in another group cannot pay here; in its own it does.
         if signal.originKey?.group != group { signal.originKey = nil }
         try emit(SignalBroadcast(signal))
         enqueue(.resume(event: SignalEvent.number, signal.key))

@@ -5,7 +5,7 @@ extension EngineEvents {
     static let work: [any EventKind.Type] = [ContinuationStored.self, ContinuationRemoved.self]
 
     static let transfers: [any EventKind.Type] = [
-        TransferQueued.self, TransferAcknowledged.self, TransferReceived.self,
+        TransferQueued.self, TransferAcknowledged.self, TransferReceived.self, GroupPassedOver.self,
     ]
 }
 
@@ -66,6 +66,24 @@ package struct TransferReceived: EventKind, FieldCoded {
 
     package func apply(to state: any GroupState) throws {
         try state.changeLink(sourceGroup) { $0.lastReceived = sequence }
+    }
+}
+
+/// A group has no leader: clients no longer wait for it to have what it was sent.
+package struct GroupPassedOver: EventKind, FieldCoded {
+    package static let number: UInt64 = 249
+    package static let blank = Self()
+
+    package var targetGroup: GroupID = 0
+    package var sequence: Int64 = 0
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("targetGroup", &targetGroup)
+        try visitor.field("sequence", &sequence)
+    }
+
+    package func apply(to state: any GroupState) throws {
+        try state.changeLink(targetGroup) { $0.lastPassedOver = sequence }
     }
 }
 

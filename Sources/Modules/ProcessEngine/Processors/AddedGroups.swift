@@ -37,7 +37,7 @@ extension Execution {
     /// Deployments that a client still waits for do not count: they were promised to nobody yet.
     private func checkInformed(_ groups: [GroupID]) throws {
         for target in groups
-        where try state.outbox(targetGroup: target, limit: .max).contains(where: { $0.awaitingRequest == nil }) {
+        where try state.outbox(targetGroup: target, limit: .max).contains(where: { try !state.isAwaited($0) }) {
             throw Rejection(
                 .invalidState,
                 "Expected group \(target) to have all definitions, but they are on their way"

@@ -203,7 +203,8 @@ extension Execution {
             case .messageTaken(let delivery, let taker):
                 try messageTaken(delivery, by: taker, mayOffer: !isPutAside(sequence, from: sourceGroup))
             case .batch(let content): try takeOver(content)
-            case .signal(let signal): if !isPutAside(sequence, from: sourceGroup) { try takeOver(signal) }
+            case .signal(let signal):
+                if !isPutAside(sequence, from: sourceGroup) { try takeOver(signal, from: sourceGroup) }
             }
             try emit(TransferReceived(sourceGroup: sourceGroup, sequence: sequence))
         }
@@ -264,16 +265,31 @@ extension Execution {
         for command in try retransmission.resume(after: sequence, to: targetGroup, from: group, in: state) {
             release(.forward(command, to: targetGroup))
         }
-        guard let request = record.awaitingRequest, try !isOnItsWay(sequence) else { return }
+        if try state.isAwaited(record) { try answerUnlessOnItsWay(record) }
+    }
+
+    /// Stops waiting for a group that has no leader. Its transfers stay in the outbox (decision 190).
+    func passOver(_ target: GroupID, through sequence: Int64) throws {
+        guard group == EngineGroups.cluster else { return }
+        let awaited = try state.outbox(targetGroup: target, limit: .max)
+            .filter { try $0.sequence <= sequence && state.isAwaited($0) }
+        guard let last = awaited.last else { return }
+        try emit(GroupPassedOver(targetGroup: target, sequence: last.sequence))
+        for record in awaited { try answerUnlessOnItsWay(record) }
+    }
+
+    private func answerUnlessOnItsWay(_ record: OutboxRecord) throws {
+        guard let request = record.awaitingRequest, try !isOnItsWay(record.sequence) else { return }
         release(.answer(request, record.deployment.map { .deployed($0) } ?? .done))
     }
 
-    /// Whether some group of instances has not acknowledged this transfer.
+    /// Whether some group of instances has neither acknowledged this transfer nor been passed over.
     func isOnItsWay(_ sequence: Int64) throws -> Bool {
         guard group == EngineGroups.cluster else { return false }
-        return try state.instanceGroups().contains {
+        return try state.instanceGroups().contains { target in
             // What a new group gets under the same number is something else, and nobody waits for it.
-            try state.outboxRecord(targetGroup: $0, sequence: sequence)?.awaitingRequest != nil
+            guard let record = try state.outboxRecord(targetGroup: target, sequence: sequence) else { return false }
+            return try state.isAwaited(record)
         }
     }
 }

@@ -78,6 +78,8 @@ package struct GroupLinkRecord: Hashable, Sendable {
     package var lastSent: Int64 = 0
     /// The last sequence that was received from it; 0 before the first.
     package var lastReceived: Int64 = 0
+    /// No client waits for it to have this sequence, or an earlier one: it had no leader. In group 0 alone.
+    package var lastPassedOver: Int64 = 0
 }
 
 extension GroupLinkRecord: Record {
@@ -89,6 +91,7 @@ extension GroupLinkRecord: Record {
         try visitor.field("groupId", &group)
         try visitor.field("lastSent", &lastSent)
         try visitor.field("lastReceived", &lastReceived)
+        try visitor.field("lastPassedOver", &lastPassedOver)
     }
 }
 
@@ -106,6 +109,18 @@ extension RecordStore {
 
     /// The last sequence received from a group; 0 before the first.
     package func lastSequence(receivedFrom group: GroupID) throws -> Int64 { try link(group).lastReceived }
+
+    /// The links to groups that have not acknowledged everything, each with the oldest sequence that is open.
+    package func openLinks() throws -> [(link: GroupLinkRecord, oldest: Int64)] {
+        try rows(GroupLinkRecord.self).scan(limit: .max).compactMap { link in
+            try outbox(targetGroup: link.group, limit: 1).first.map { (link: link, oldest: $0.sequence) }
+        }
+    }
+
+    /// Whether a client waits for the target to have this.
+    func isAwaited(_ record: OutboxRecord) throws -> Bool {
+        try record.awaitingRequest != nil && record.sequence > link(record.targetGroup).lastPassedOver
+    }
 
     func link(_ group: GroupID) throws -> GroupLinkRecord {
         try rows(GroupLinkRecord.self).get(Key(Int64(group.rawValue))) ?? GroupLinkRecord(group: group)

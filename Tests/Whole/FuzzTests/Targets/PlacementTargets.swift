@@ -60,7 +60,8 @@ extension FuzzTarget {
             NodeReport(
                 version: 4,
                 visibleGroups: 2,
-                led: [GroupReport(2, term: 3, index: 9, members: .init(voters: nodes), lags: [NodeID(7): 5])]
+                led: [GroupReport(2, term: 3, index: 9, members: .init(voters: nodes), lags: [NodeID(7): 5])],
+                copies: [CopyProgress(1, bytes: 5, total: 9), CopyProgress(2, bytes: 1, total: nil)]
             )
         ],
         write: { $0.write(to: &$1) },
