@@ -29,7 +29,7 @@ final class SpreadCommands: Sendable {
             return router.route(
                 command,
                 key: options.idempotencyKey,
-                hasLeader: { groups.leader(of: $0) != nil },
+                hasLeader: { groups.leader(of: $0) != nil && !groups.placement.isBehind($0) },
                 isLedHere: { groups.leader(of: $0) == node }
             )
         }
