@@ -37,6 +37,8 @@ struct PeerProgress: Sendable {
     var isLearner: Bool
     /// The newest read this member has confirmed in this term.
     var confirmedRead: UInt64 = 0
+    /// Whether it has taken the offer to sleep.
+    var isAsleep = false
 
     init(id: NodeID, next: LogIndex, inflight: InflightWindow, isLearner: Bool) {
         self.id = id

@@ -169,23 +169,29 @@ package struct Heartbeat: Hashable, Sendable {
     package var acknowledged: LogIndex
     /// The newest read the answer will confirm; a number the leader made, zero for none.
     package var readID: UInt64
+    /// Whether a receiver that has all up to `commit`, and nothing more, may sleep.
+    package var offersSleep: Bool
 
-    package init(commit: LogIndex, acknowledged: LogIndex = .zero, readID: UInt64 = 0) {
+    package init(commit: LogIndex, acknowledged: LogIndex = .zero, readID: UInt64 = 0, offersSleep: Bool = false) {
         self.commit = commit
         self.acknowledged = acknowledged
         self.readID = readID
+        self.offersSleep = offersSleep
     }
 }
 
-/// The answer to a heartbeat.
+/// The answer to a heartbeat; unasked, the word that a follower has woken.
 package struct HeartbeatResponse: Hashable, Sendable {
     package var readID: UInt64
     /// The `acknowledged` index of the heartbeat when the receiver no longer has that entry: it lost durable data.
     package var lostAcknowledged: LogIndex?
+    /// Whether the sender has taken the offer to sleep.
+    package var isAsleep: Bool
 
-    package init(readID: UInt64 = 0, lostAcknowledged: LogIndex? = nil) {
+    package init(readID: UInt64 = 0, lostAcknowledged: LogIndex? = nil, isAsleep: Bool = false) {
         self.readID = readID
         self.lostAcknowledged = lostAcknowledged
+        self.isAsleep = isAsleep
     }
 }
 

@@ -13,6 +13,7 @@ extension RaftNode {
     /// to believe the leader is dead. The election timeout keeps running.
     package mutating func forgetLeader() {
         guard self.fault == nil, self.role == .follower, self.leader != nil else { return }
+        self.sleepState = .awake
         self.leader = nil
         self.failReads()
     }
@@ -178,6 +179,7 @@ extension RaftNode {
         self.failReads()
         self.tracker.resetVotes()
         self.role = .preCandidate
+        self.sleepState = .awake
         self.leader = nil
     }
 
@@ -212,6 +214,7 @@ extension RaftNode {
         self.leader = nil
         self.electionElapsed = 0
         self.heartbeatElapsed = 0
+        self.sleepState = .awake
         self.drawElectionTimeout()
         self.transferee = nil
         self.tracker.resetVotes()

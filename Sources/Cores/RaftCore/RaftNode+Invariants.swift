@@ -64,6 +64,8 @@ extension RaftNode {
             expect(entry.index == log.unstable.offset + position, "unstable entry \(entry.index) is out of place")
             expect(entry.term <= self.term, "entry \(entry.index) is of the future term \(entry.term)")
         }
+        expect(self.sleepState == .awake || self.leader != nil, "it sleeps without a leader")
+        expect(self.sleepState != .offering || self.role == .leader, "it offers sleep without leading")
         self.checkRole(expect)
         return violations
     }

@@ -124,12 +124,13 @@ extension RaftNode {
 
     mutating func broadcastHeartbeat() {
         let readID = self.reads.newestPending
+        let offersSleep = self.sleepState != .awake
         for position in self.tracker.peers.indices where self.tracker.peers[position].id != self.id {
             let match = self.tracker.peers[position].match
             // More could be committed than the follower holds, so the commit index ends at what it acknowledged.
             let isCapped = !self.has(.heartbeatsCommitUnmatchedEntries)
             let commit = isCapped ? min(match, self.log.committed) : self.log.committed
-            let heartbeat = Heartbeat(commit: commit, acknowledged: match, readID: readID)
+            let heartbeat = Heartbeat(commit: commit, acknowledged: match, readID: readID, offersSleep: offersSleep)
             self.send(.heartbeat(heartbeat), to: self.tracker.peers[position].id)
             self.tracker.peers[position].sentCommit = commit
         }
@@ -142,6 +143,7 @@ extension RaftNode {
         }
         self.tracker.peers[position].isRecentlyActive = true
         self.tracker.peers[position].isFlowPaused = false
+        self.tracker.peers[position].isAsleep = response.isAsleep
         // An empty request frees a full window all of whose requests were lost, and a probed follower that is up to
         // date answers it and is replicated to again.
         let isBehind = self.tracker.peers[position].match < self.log.lastIndex
@@ -186,7 +188,9 @@ extension RaftNode {
             return
         }
         self.log.commit(to: min(needed, heartbeat.commit))
-        self.send(.heartbeatResponse(HeartbeatResponse(readID: heartbeat.readID)), to: leader)
+        self.takeOffer(of: heartbeat, from: leader)
+        let response = HeartbeatResponse(readID: heartbeat.readID, isAsleep: self.sleepState == .asleep)
+        self.send(.heartbeatResponse(response), to: leader)
     }
 
     /// Stops for good. What was queued for others is still handed out once, without anything that was not durable.

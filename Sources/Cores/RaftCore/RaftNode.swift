@@ -34,6 +34,13 @@ package struct RaftNode {
     var supersededMembers: ClusterConfiguration?
     var reads = ReadQueue()
 
+    // Sleep.
+    package internal(set) var sleepState = SleepState.awake
+    /// Whether a follower sleeps when its leader offers it; set by the host.
+    package var acceptsSleep = false
+    /// Nodes that the host does not hear.
+    var silentNodes: Set<NodeID> = []
+
     // Output that was not handed over yet.
     var messages: [RaftMessage] = []
     var messagesAfterPersist: [RaftMessage] = []
@@ -145,7 +152,7 @@ package struct RaftNode {
     /// Lets one unit of time pass. A host that was paused gives the ticks it missed up to a small number, and calls
     /// `resumeAfterPause` when it was more.
     package mutating func tick() {
-        guard self.fault == nil else { return }
+        guard self.fault == nil, self.sleepState != .asleep else { return }
         switch self.role {
         case .leader: self.tickLeader()
         case .follower, .preCandidate, .candidate: self.tickFollower()
@@ -184,6 +191,8 @@ package struct RaftNode {
     /// Gives up leadership or candidacy within the term, for example when the disk stalls.
     package mutating func stepDown() {
         guard self.fault == nil, self.role != .follower else { return }
+        // Followers that sleep would not miss their leader.
+        self.wake()
         self.becomeFollower(term: self.term, leader: nil)
     }
 
@@ -207,6 +216,7 @@ package struct RaftNode {
         guard message.to == self.id else { return .ignored(.wrongReceiver) }
         guard message.isWellFormed, self.mayComeFromSender(message) else { return .ignored(.malformed) }
         guard !self.isAnswerOfStranger(message) else { return .ignored(.unknownPeer) }
+        self.wake(for: message)
         if let reason = self.admit(message) { return .ignored(reason) }
         switch message.body {
         case .voteRequest(let request):

@@ -330,11 +330,13 @@ extension Replica {
         isSendingDue = hasOpenBatch
         guard !hasOpenBatch else { return }
         let mark = ExecutionMark.sending(from: group)
+        sleep.hasOutgoing = false
         guard !machine.isLeftOut(mark) else { return }
         marker.willExecute(mark)
         defer { marker.didExecute() }
         for (command, target) in try machine.outgoing(state, limit: 16) {
             actions.append(.forward(command, to: target))
+            sleep.hasOutgoing = true
         }
     }
 }

@@ -86,6 +86,7 @@ package final class Replica {
     var refusal = "committed entries wait to be applied"
     var wasLeader = false
     var ticksSinceUpkeep = 0
+    var sleep = Sleep()
     /// For how many ticks nothing was heard of a member; a leader's view, begun anew with every leadership.
     var silentTicks: [NodeID: Int] = [:]
     /// Whose state is right.
@@ -276,6 +277,7 @@ package final class Replica {
         self.time = max(self.time, time)
         for input in inputs { try take(input) }
         try proceed()
+        try reviewSleep()
         let result = actions
         actions.removeAll(keepingCapacity: true)
         return result
@@ -311,7 +313,9 @@ package final class Replica {
     }
 
     private func take(_ input: ReplicaInput) throws {
+        if sleep.timing != nil { wake(for: input) }
         switch input {
+        case .tick where isAsleep: tickAsleep()
         case .tick:
             raft.tick()
             if raft.role == .leader { noteTick() }
@@ -319,6 +323,7 @@ package final class Replica {
             askWhileStuck()
             insistOnSteppingDown()
             seeToFeatureLevel()
+            countIdleTick()
         case .submitted(let request): submit(request)
         case .scheduled(let command):
             // Whoever sends these repeats them, or can do without.
@@ -343,6 +348,9 @@ package final class Replica {
         case .snapshotReported(let node, let succeeded): raft.reportSnapshot(to: node, succeeded: succeeded)
         case .unreachable(let node): raft.reportUnreachable(node)
         case .peerDied(let node, let random): notePeerDied(node, random: random)
+        case .peerSilent(let node, let ticks): noteSilence(of: node, ticks: ticks)
+        case .peerHeard(let node): raft.reportHeard(node)
+        case .wake: break
         case .mayLead(let may):
             hostLetsLead = may
             settleRightToLead()
@@ -435,7 +443,7 @@ package final class Replica {
         for work in works { raft.applied(work.acknowledgement) }
     }
 
-    private func handle(_ ready: Ready) throws {
+    func handle(_ ready: Ready) throws {
         send(ready.messages)
         for alarm in ready.alarms { actions.append(.report(.raftAlarm("\(alarm)"))) }
         note(reads: ready.readStates, failed: ready.failedReads)

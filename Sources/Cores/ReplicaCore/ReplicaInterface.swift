@@ -46,6 +46,12 @@ package enum ReplicaInput: Sendable {
     /// A node's process is surely gone. If it led, an election is due soon; any random number keeps nodes apart that
     /// would stand for it at the same moment.
     case peerDied(NodeID, random: UInt64)
+    /// Nothing has come of a node for so many ticks, or the connection with it has ended (`NodePresence`).
+    case peerSilent(NodeID, ticks: Int)
+    /// It is heard again.
+    case peerHeard(NodeID)
+    /// Somebody wants something of the group, which may sleep.
+    case wake
     /// Whether this node may lead at all: its clock and its disk are sound.
     case mayLead(Bool)
     /// The process did not run for so long that it cannot know what happened.

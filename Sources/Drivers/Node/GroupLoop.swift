@@ -40,6 +40,8 @@ final class GroupLoop {
     /// As of which entry the placement table was read.
     private var placementIndex = LogIndex.zero
     private var lastLeader: NodeID?
+    /// Whether those who wait were last told that the group sleeps; nil before they were told anything.
+    private var wasAsleep: Bool?
     /// Of the state that the alarms were last read from.
     private var alarmsRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
     /// Of the state that the identities were last read from.
@@ -149,6 +151,7 @@ final class GroupLoop {
         }
         let step = archived.keys.isEmpty ? nil : archived.step
         guard clock.now >= host.nextTick else { return step }
+        host.timing.sleep = connections.placement.letsGroupsSleep ? SleepTiming() : nil
         if !host.isSnapshotWaiting { connections.installer?.turned(group: runner.group) }
         let level = runner.group == GroupMachine.clusterGroup ? nil : connections.clusterLevel()
         if let level, level > replica.featureLevel { inputs.append(.replica(.clusterLevel(level))) }
@@ -276,7 +279,13 @@ final class GroupLoop {
             lastLeader = leader ?? lastLeader
             runner.see(own: GroupSight(leader: leader, members: members))
         }
+        if wasAsleep != replica.isGroupAsleep {
+            wasAsleep = replica.isGroupAsleep
+            runner.requests.tell(.asleep(replica.isGroupAsleep))
+        }
         runner.view.withLock { snapshot in
+            if snapshot.isAsleep, !replica.isAsleep { snapshot.wakingTime = clock.now }
+            snapshot.isAsleep = replica.isAsleep
             snapshot.isReady = replica.isReady && !host.isLogFull
             snapshot.isLeader = replica.role == .leader
             snapshot.term = replica.term

@@ -27,6 +27,9 @@ struct GroupView {
     /// The leader as far as this replica knows.
     var leader: NodeID?
     var role = Role.follower
+    /// Whether the replica sleeps, and when it last woke; nil if it never has.
+    var isAsleep = false
+    var wakingTime: WallTime?
     var membership = Membership()
     /// What a leader knows of the members.
     var peers: [PeerStatus] = []

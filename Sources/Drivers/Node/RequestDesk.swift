@@ -132,6 +132,8 @@ final class RequestDesk: Sendable {
             case .takeBack(let command), .schedule(let command): mailbox.post(.scheduled(command))
             case .pass(let command, let node): deliveries.append(.tell(.schedule(group: group, command), to: node))
             case .dismiss(let id, let node): deliveries.append(.tell(.dismiss(group: group, id), to: node))
+            case .wake(let node) where node == link?.node: mailbox.post(.wake)
+            case .wake(let node): deliveries.append(.tell(.wake(group: group), to: node))
             case .ask(let id): mailbox.post(.read(id))
             case .forward(let caller, let journey, let node, let errand):
                 let ticket = RequestTicket()

@@ -41,6 +41,7 @@ final class HostedGroup {
     var requests: Requests
     /// What they were last told of it.
     var seen: (leader: NodeID?, members: ClusterConfiguration) = (nil, ClusterConfiguration())
+    var wasAsleep = false
     let host: SimulatedHost
     let marker = TrapMarker()
     /// Until when its thread is at something that takes long.
@@ -112,6 +113,7 @@ final class HostedGroup {
         timing.snapshotPatience = 2_000
         timing.survey = Int64(host.options.upkeepInterval)
         timing.logTail = host.options.logTail
+        timing.sleep = host.options.sleep
         self.core = GroupHost(replica: replica, timing: timing, time: time)
     }
 

@@ -118,6 +118,15 @@ struct NodeSimulationOptions: Sendable {
         self.weights.removeAll { FaultKind.ofClusters.contains($0.kind) }
     }
 
+    /// Several groups of instances sleep, and so soon that they often do in a run of some seconds.
+    var sleep: SleepTiming? {
+        guard self.instanceGroups > 1 else { return nil }
+        var timing = SleepTiming()
+        timing.idleTicks = 3
+        timing.round = 3_000
+        return timing
+    }
+
     /// What an instance may do by itself; little, so that a run comes to the end of it.
     static let instanceBurst: Int64 = 300
     static let instanceWorkInAll: Int64 = 900
@@ -178,6 +187,8 @@ extension FaultKind {
 
     /// A notification about an alarm has arrived; not a fault, but counted like one.
     static let notified = Self("notified")
+    /// A follower has fallen asleep; not a fault, but counted like one.
+    static let sleep = Self("sleep")
 
     /// What takes other nodes: to be cut off from, to join, or to give back what is damaged.
     static let ofClusters: Set<FaultKind> = [

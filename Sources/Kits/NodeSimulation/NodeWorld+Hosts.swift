@@ -55,6 +55,7 @@ extension NodeWorld {
         }
         self.planUpkeep(host)
         self.gateway.planTicks(host)
+        self.beginPresence(host)
         self.beginClocks(host)
         self.watchSpace(of: host)
         if self.options.hasAlarms { self.health.begin(on: host) }
@@ -214,6 +215,7 @@ extension NodeWorld {
             inputs = goesOn ? group.takeWaiting().map { .replica($0) } : []
         }
         self.tellOfLeader(host, group)
+        self.tellOfSleep(host, group)
         if self.options.hasAlarms { self.health.readAlarms(of: group) }
         self.planWake(host, group)
     }

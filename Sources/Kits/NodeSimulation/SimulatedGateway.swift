@@ -195,6 +195,7 @@ final class SimulatedGateway {
         case .transferLeadership(let node): self.give(.transferLeadership(to: node), host, group)
         case .schedule(let command): self.journeys.pass(command, to: host.id, group.number, from: host)
         case .pass(let command, let node): self.journeys.pass(command, to: node, group.number, from: host)
+        case .wake(let node): self.world.wake(group.number, at: node, from: host)
         case .abandon(let id): self.give(.abandoned(id), host, group)
         case .takeBack(let command): self.give(.scheduled(command), host, group)
         case .ask(let id): self.give(.read(id), host, group)

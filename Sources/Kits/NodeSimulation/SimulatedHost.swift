@@ -69,6 +69,8 @@ final class SimulatedHost {
     private var allCrashes: [CrashSubject: Int] = [:]
     /// What speaks against this node as leader.
     var right = RightToLead(isClockKnown: true)
+    /// Which other nodes it hears; nil where no group sleeps.
+    var presence: NodePresence?
     /// How far the clock is from true time in milliseconds, and how much too fast in millionths.
     var clockOffset: Int64 = 0
     var clockDrift: Int64 = 0

@@ -198,6 +198,7 @@ extension Conversation {
         case .transferLeadership(let node): "hand over to \(node.map { "node \($0)" } ?? "anybody")"
         case .schedule(let command): "schedule \(command.content.mark.id)"
         case .pass(let command, let node): "pass \(command.content.mark.id) to \(node)"
+        case .wake(let node): "wake \(node)"
         case .abandon(let id): "abandon \(text(id))"
         case .takeBack(let command): "take back \(command.content.mark.id)"
         case .ask(let id): "ask for read \(id.rawValue)"

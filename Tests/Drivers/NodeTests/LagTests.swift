@@ -64,6 +64,18 @@ private func follower(applied: LogIndex, committed: LogIndex, leader: UInt64? = 
         #expect(signs.seen.committed == 60)
     }
 
+    @Test func `the time that a follower sleeps is no silence of its leader`() {
+        let signs = LeaderSigns()
+        signs.note(append(50), at: 1_000)
+        var view = follower(applied: 50, committed: 50)
+
+        view.isAsleep = true
+        #expect(ReplicaLag(view, signs.seen, now: 9_000).silence == 0)
+        view.isAsleep = false
+        view.wakingTime = 9_000
+        #expect(ReplicaLag(view, signs.seen, now: 9_300).silence == 300)
+    }
+
     @Test func `a leader and a node that has all are not behind`() {
         let signs = LeaderSigns()
         signs.note(append(50), at: 1_000)

@@ -70,8 +70,11 @@ import Testing
             return .voteResponse(
                 VoteResponse(phase: phase, isGranted: isSet, lastEntry: self.id(&random), committed: self.id(&random))
             )
-        case 5: return .heartbeat(Heartbeat(commit: index, acknowledged: index, readID: read.rawValue))
-        case 6: return .heartbeatResponse(HeartbeatResponse(readID: 3, lostAcknowledged: isSet ? index : nil))
+        case 5:
+            return .heartbeat(Heartbeat(commit: index, acknowledged: index, readID: read.rawValue, offersSleep: isSet))
+        case 6:
+            let lost = isSet ? index : nil
+            return .heartbeatResponse(HeartbeatResponse(readID: 3, lostAcknowledged: lost, isAsleep: !isSet))
         case 7:
             let configuration = ClusterConfiguration(
                 voters: self.nodes(&random),

@@ -46,12 +46,16 @@ import Testing
     /// Seeds with three groups of instances, one of them with a server that is alone.
     static let severalGroups: [UInt64] = [46, 75, 97, 143, 163, 206_155_041]
 
-    @Test(arguments: Self.severalGroups)
-    func `several groups have the same definitions and all instances between them`(seed: UInt64) {
-        let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
+    @Test func `several groups have the same definitions and all instances between them, though they sleep`() {
+        var total = ScenarioReport(seed: 0)
+        for seed in Self.severalGroups {
+            let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
+            #expect(report.violations == [], "SEED=\(seed)")
+            #expect(report.commands.ok > 0, "SEED=\(seed)")
+            total.add(report)
+        }
 
-        #expect(report.violations == [], "SEED=\(seed)")
-        #expect(report.commands.ok > 0)
+        #expect(total.faults[FaultKind("sleep")] ?? 0 > 0)
     }
 
     /// Seeds in which nodes watch each other. At the end one of them crashes, which must be told, as must its return.

@@ -14,7 +14,7 @@ extension GroupHost {
         expect(!log.isWriting || !log.isEmpty, "nothing is being written")
         expect(log.isEmpty || log.isWriting || log.retryTime != nil, "work for the log is forgotten")
         expect(log.retryTime == nil || !log.isEmpty, "the log waits for space without need")
-        expect(nextTick <= now + timing.tick, "the next tick is too far away")
+        expect(nextTick <= now + timing.tick || nextTick == replica.sleep.end, "the next tick is too far away")
         expect(nextSurvey <= now + timing.survey, "the next look at the log is too far away")
         expect(lastRest <= now || replica.isAlone || lastRest - now < 1 << 40, "the host rested in the future")
         expect(fetched == nil || replica.damage != nil, "a state was fetched for a sound one")

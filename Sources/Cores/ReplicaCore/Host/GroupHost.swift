@@ -17,7 +17,8 @@ package final class GroupHost {
     var now: WallTime
     /// When all that was to be done was done.
     var lastRest: WallTime
-    /// When the next tick is due. Whoever is busy must let others see the replica by then.
+    /// When the next tick is due: in seconds while the replica sleeps. Whoever is busy must let others see the replica
+    /// by then.
     package private(set) var nextTick: WallTime
     var nextSurvey: WallTime
     /// Whether callers wait who were accepted while this node led.
@@ -81,7 +82,8 @@ package final class GroupHost {
         now = max(now, time)
         var given = following
         following = []
-        if now - lastRest > timing.pause, !replica.isAlone {
+        replica.sleep.timing = timing.sleep
+        if now - lastRest > timing.pause, !replica.isAlone, !replica.isAsleep {
             // Whoever was stopped for so long cannot know whether it still leads.
             act(.report(.paused(now - lastRest)))
             given.insert(.resumed, at: 0)
@@ -95,6 +97,7 @@ package final class GroupHost {
         for action in try replica.step(given, time: now) { follow(action) }
         replaceState()
         maintain()
+        planTick()
         defer { actions = [] }
         return actions
     }
@@ -194,6 +197,18 @@ package final class GroupHost {
             // What they wait for will be answered by another leader, if at all.
             hasLostLeadership = false
             act(.leadershipEnded)
+        }
+    }
+
+    /// A replica that sleeps is given no tick before its sleep ends, unless something is under way here that the driver
+    /// looks after with its ticks.
+    private func planTick() {
+        if let end = replica.sleep.end, !hasWorkLeft, log.isEmpty, checkpoint == .none, !hasLostLeadership,
+            replica.unsaved.saveTime == nil, !replica.unsaved.isUnderWay
+        {
+            nextTick = end
+        } else {
+            nextTick = min(nextTick, now + timing.tick)
         }
     }
 

@@ -146,6 +146,8 @@ package struct HostTiming: Hashable, Sendable {
     package var fullLog: Int64 = 500
     /// Entries that are kept behind what is needed, for followers that lag.
     package var logTail: UInt64 = 4_096
+    /// Nil keeps the group awake; set where there are several groups of instances. Group 0 never sleeps.
+    package var sleep: SleepTiming?
 
     package init() {}
 }

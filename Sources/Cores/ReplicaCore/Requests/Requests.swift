@@ -69,6 +69,8 @@ package struct Requests: Sendable {
     static let lastWordPatience: Int64 = 150
     /// How long a former leader may take to answer once another one is known, in milliseconds.
     static let formerLeaderPatience: Int64 = 200
+    /// How long a group that was woken has to say so before the next caller wakes it again, in milliseconds.
+    static let wakingPatience: Int64 = 100
     /// No node has another wait for longer, in milliseconds: for a command, and for an operator.
     static let longestWait: Int64 = 24 * 60 * 60 * 1_000
     static let longestOperation: Int64 = 600_000
@@ -98,6 +100,9 @@ package struct Requests: Sendable {
     var reach: MemberReach
     var trouble: String?
     var conflict: String?
+    /// Whether the group sleeps, and when it may be woken once more.
+    var isAsleep = false
+    var nextWaking = WallTime.min
     var isStopped = false
     var now = WallTime.min
     private var actions: [RequestsAction] = []
@@ -128,6 +133,7 @@ package struct Requests: Sendable {
     /// - Parameter now: by a clock that never goes back.
     package mutating func take(_ input: RequestsInput, now: WallTime) -> [RequestsAction] {
         self.now = max(self.now, now)
+        if isAsleep { wakeGroup(for: input) }
         switch input {
         case .asked(let caller, let errand, let key, let waits, let timeout):
             begin(caller, errand, key: key, waits: waits, timeout: timeout)
@@ -145,6 +151,7 @@ package struct Requests: Sendable {
         case .turnedAway(let caller): turnAway(caller)
         case .leadershipEnded: endWaiting("leadership was lost before the answer came")
         case .seen(let leader, let members): see(leader, members)
+        case .asleep(let sleeps): isAsleep = sleeps
         case .connected(let nodes): reach.connected = nodes
         case .trouble(let reason): trouble = reason
         case .conflict(let reason): conflict = reason
@@ -158,6 +165,20 @@ package struct Requests: Sendable {
     func clamped(_ milliseconds: Int64) -> Int64 { min(max(milliseconds, 0), .max / 4) }
 
     mutating func act(_ action: RequestsAction) { actions.append(action) }
+
+    /// Whoever wants something wakes the followers, and does not leave that to the leader: its thread may hang, and
+    /// only followers that are awake replace it. A follower wakes the others itself.
+    private mutating func wakeGroup(for input: RequestsInput) {
+        switch input {
+        case .asked, .read, .forwarded, .brought: break
+        default: return
+        }
+        guard !isAlone, now >= nextWaking else { return }
+        nextWaking = now + Self.wakingPatience
+        let own = node
+        let followers = leader == own ? members.allMembers.filter { $0 != own } : [own]
+        for follower in followers { act(.wake(follower)) }
+    }
 
     // MARK: Replicas and their answers
 

@@ -87,6 +87,8 @@ package enum RequestsInput: Sendable {
 
     /// The group's leader and members, as far as the replica knows.
     case seen(leader: NodeID?, ClusterConfiguration)
+    /// Whether the replica sleeps, or lets its followers.
+    case asleep(Bool)
     /// All other nodes that can be reached.
     case connected(Set<NodeID>)
     /// Why the replica takes no commands, if so.
@@ -111,6 +113,8 @@ package enum RequestsAction: Hashable, Sendable {
     case schedule(InternalCommand)
     /// Take the same to another node, which leads. Nobody waits for a word of it.
     case pass(InternalCommand, to: NodeID)
+    /// Give `wake` to the replica of this member, which may be this node. Nobody waits for a word of it.
+    case wake(NodeID)
     /// Nobody waits for this request any more.
     case abandon(RequestID)
     /// Nobody has received an answer: this takes back what it handed out.

@@ -34,6 +34,10 @@ enum ForwardedRequest: Hashable, Sendable {
     case stateReported(group: GroupID, StateReport)
     /// The sender compares states; answered with a `ComparisonAnswer`.
     case compareState(group: GroupID, session: UInt64, ComparisonQuestion)
+    /// The sender lives, and so do its groups that sleep; answered with nothing.
+    case signOfLife
+    /// Somebody wants something of a group that sleeps; answered with nothing.
+    case wake(group: GroupID)
     /// Which groups the sender leads; not answered with a result.
     case nodeReported(NodeReport)
     /// The sender has no replica of the group; answered by `PlacedQueries`.
@@ -108,6 +112,10 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(group)
             writer.write(session)
             question.write(to: &writer)
+        case .signOfLife: ForwardedRequest.begin(187, &writer)
+        case .wake(let group):
+            writer.write(UInt8(188))
+            writer.write(group)
         case .nodeReported(let report):
             ForwardedRequest.begin(10, &writer)
             report.write(to: &writer)
@@ -240,6 +248,8 @@ enum ForwardedRequest: Hashable, Sendable {
                 session: try reader.unsigned(),
                 try ComparisonQuestion(from: &reader)
             )
+        case 187: self = .signOfLife
+        case 188: self = .wake(group: group)
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
         case 80: self = .changesWanted(group: group, after: try reader.optional { try $0.logIndex() })

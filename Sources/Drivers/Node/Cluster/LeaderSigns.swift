@@ -60,7 +60,9 @@ struct ReplicaLag: Hashable, Sendable {
         applied = snapshot.readableIndex
         committed = snapshot.isLeader ? snapshot.commitIndex : max(snapshot.commitIndex, seen.committed)
         entries = snapshot.isLeader || committed < applied ? 0 : committed.rawValue - applied.rawValue
-        silence = snapshot.isLeader ? nil : seen.heardAt.map { max(0, now - $0) }
+        // While a follower sleeps, the leader's node is heard in the leader's place.
+        let watched = snapshot.isAsleep ? now : snapshot.wakingTime ?? WallTime.min
+        silence = snapshot.isLeader ? nil : seen.heardAt.map { max(0, now - max($0, watched)) }
         leader = snapshot.leader?.rawValue
     }
 

@@ -71,6 +71,12 @@ struct PeerRequests: Sendable {
         case .stateReported(let group, let report):
             groups.post(group, .stateReported(incoming.peer, report))
             incoming.reply(ForwardedAnswer.encode(.done))
+        case .signOfLife:
+            reports?.presence.heard(incoming.peer)
+            incoming.reply([])
+        case .wake(let group):
+            groups.post(group, .wake)
+            incoming.reply([])
         case .nodeReported(let report):
             reports?.heard(report, from: incoming.peer)
             incoming.reply(ForwardedAnswer.encode(.done))

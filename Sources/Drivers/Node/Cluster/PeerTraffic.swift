@@ -3,6 +3,7 @@ import Identifiers
 import Logging
 import RaftCore
 import ReplicaCore
+import Synchronization
 
 /// Takes what comes from other nodes to whom it is for.
 final class PeerTraffic: TransportHandler {
@@ -64,6 +65,8 @@ final class PeerTraffic: TransportHandler {
                 logger.notice("this node is accepted again", metadata: ["node": "\(peer)"])
                 right.set(.identity, isRaised: false)
             }
+        } else {
+            requests.reports?.presence.disconnected(peer)
         }
         logger.notice(
             isConnected ? "connected with a node" : "lost the connection with a node",
@@ -72,7 +75,9 @@ final class PeerTraffic: TransportHandler {
     }
 
     func unreachable(_ peer: NodeID) {
-        for runner in groups.hosted { runner.post(.unreachable(peer)) }
+        guard requests.reports?.presence.noteLoss(to: peer) ?? true else { return }
+        // Who sleeps has nothing on its way.
+        for runner in groups.hosted where !runner.view.withLock({ $0.isAsleep }) { runner.post(.unreachable(peer)) }
     }
 
     func identityRefused(by peer: NodeID, reason: String, isFinal: Bool) {

@@ -28,6 +28,9 @@ final class KnownPlacement: Sendable {
     /// False for a cluster with one group of instances, which is on every member.
     var isInUse: Bool { visibleCount > 1 || table != nil }
 
+    /// Whether idle groups of instances sleep.
+    var letsGroupsSleep: Bool { visibleCount > 1 }
+
     /// Nil while a node that has joined does not have the table.
     var counts: GroupCounts? {
         guard var counts = stored.withLock({ $0?.counts }) ?? founded.map(GroupCounts.init(founded:)) else {

@@ -82,6 +82,7 @@ final class ReplicaKeeper: Sendable {
         files.change(to: opened.source, group: runner.group)
         runner.mailbox.open()
         right.remind(runner)
+        base.reports?.presence.remind(runner)
         try starter.start(runner, opened, connections, cluster.snapshots)
         try NodeParts.attachReaders(base, runner, opened.source, files)
         base.logger.notice("started a replica", metadata: ["group": "\(runner.group)"])

@@ -10,6 +10,8 @@ final class ReportExchange: Sendable {
     /// Milliseconds between two reports.
     private static let interval: Int64 = 500
 
+    /// The shorter and more frequent word that a node lives.
+    let presence: PresenceExchange
     private let groups: NodeGroups
     private let link: ClusterLink
     private let clock: NodeClock
@@ -20,9 +22,11 @@ final class ReportExchange: Sendable {
         self.groups = groups
         self.link = link
         self.clock = clock
+        presence = PresenceExchange(groups: groups, link: link, clock: clock)
     }
 
     func tick() {
+        presence.tick()
         if clock.now >= nextReport.withLock({ $0 }) { report() }
     }
 

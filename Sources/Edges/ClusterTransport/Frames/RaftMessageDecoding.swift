@@ -70,12 +70,15 @@ extension RaftMessage {
                 Heartbeat(
                     commit: LogIndex(beat.commit),
                     acknowledged: LogIndex(beat.acknowledged),
-                    readID: beat.readID
+                    readID: beat.readID,
+                    offersSleep: beat.offersSleep
                 )
             )
         case .heartbeatResponse(let response):
             let lost = response.hasLostAcknowledged ? LogIndex(response.lostAcknowledged) : nil
-            return .heartbeatResponse(HeartbeatResponse(readID: response.readID, lostAcknowledged: lost))
+            return .heartbeatResponse(
+                HeartbeatResponse(readID: response.readID, lostAcknowledged: lost, isAsleep: response.isAsleep)
+            )
         case .snapshot(let snapshot):
             return .snapshot(Snapshot(metadata: SnapshotMetadata(snapshot), data: try payloads.next()))
         case .timeoutNow:

@@ -46,10 +46,12 @@ extension OutgoingFrame {
             heartbeat.commit = beat.commit.rawValue
             heartbeat.acknowledged = beat.acknowledged.rawValue
             heartbeat.readID = beat.readID
+            heartbeat.offersSleep = beat.offersSleep
             return .heartbeat(heartbeat)
         case .heartbeatResponse(let response):
             var answer = WireHeartbeatResponse()
             answer.readID = response.readID
+            answer.isAsleep = response.isAsleep
             if let lost = response.lostAcknowledged { answer.lostAcknowledged = lost.rawValue }
             return .heartbeatResponse(answer)
         case .snapshot(let snapshot):

@@ -710,6 +710,8 @@ nonisolated struct WireHeartbeat: Sendable {
 
   var readID: UInt64 = 0
 
+  var offersSleep: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -730,6 +732,8 @@ nonisolated struct WireHeartbeatResponse: Sendable {
   var hasLostAcknowledged: Bool {self._lostAcknowledged != nil}
   /// Clears the value of `lostAcknowledged`. Subsequent reads from it will return its default value.
   mutating func clearLostAcknowledged() {self._lostAcknowledged = nil}
+
+  var isAsleep: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1952,7 +1956,7 @@ nonisolated extension WireVoteResponse: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireHeartbeat: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Heartbeat"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}commit\0\u{1}acknowledged\0\u{3}read_id\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}commit\0\u{1}acknowledged\0\u{3}read_id\0\u{3}offers_sleep\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1963,6 +1967,7 @@ nonisolated extension WireHeartbeat: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.commit) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.acknowledged) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.readID) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.offersSleep) }()
       default: break
       }
     }
@@ -1978,6 +1983,9 @@ nonisolated extension WireHeartbeat: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.readID != 0 {
       try visitor.visitSingularUInt64Field(value: self.readID, fieldNumber: 3)
     }
+    if self.offersSleep != false {
+      try visitor.visitSingularBoolField(value: self.offersSleep, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1985,6 +1993,7 @@ nonisolated extension WireHeartbeat: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.commit != rhs.commit {return false}
     if lhs.acknowledged != rhs.acknowledged {return false}
     if lhs.readID != rhs.readID {return false}
+    if lhs.offersSleep != rhs.offersSleep {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1992,7 +2001,7 @@ nonisolated extension WireHeartbeat: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireHeartbeatResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".HeartbeatResponse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}read_id\0\u{3}lost_acknowledged\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}read_id\0\u{3}lost_acknowledged\0\u{3}is_asleep\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2002,6 +2011,7 @@ nonisolated extension WireHeartbeatResponse: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.readID) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self._lostAcknowledged) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isAsleep) }()
       default: break
       }
     }
@@ -2018,12 +2028,16 @@ nonisolated extension WireHeartbeatResponse: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._lostAcknowledged {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
     } }()
+    if self.isAsleep != false {
+      try visitor.visitSingularBoolField(value: self.isAsleep, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireHeartbeatResponse, rhs: WireHeartbeatResponse) -> Bool {
     if lhs.readID != rhs.readID {return false}
     if lhs._lostAcknowledged != rhs._lostAcknowledged {return false}
+    if lhs.isAsleep != rhs.isAsleep {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,0 +1,123 @@
+import Identifiers
+import RaftCore
+import StateMachine
+
+/// When a group in which nothing happens sleeps (decision 187).
+package struct SleepTiming: Hashable, Sendable {
+    /// For so many ticks a leader has had nothing to do.
+    package var idleTicks = 30
+    /// How often a leader that sleeps sends heartbeats and does its upkeep all the same, in milliseconds.
+    package var round: Int64 = 10_000
+
+    package init() {}
+
+    /// How long a follower sleeps without a heartbeat, in milliseconds.
+    var patience: Int64 { round + round / 4 }
+}
+
+/// What a replica keeps in order to sleep.
+struct Sleep {
+    /// Nil while it may not.
+    var timing: SleepTiming?
+    /// For how many ticks a leader has had nothing to do, and where its log has ended since.
+    var idleTicks = 0
+    var lastIndex = LogIndex.zero
+    /// When a leader's next round is due, or a follower has waited too long for it; nil unless it sleeps.
+    var end: WallTime?
+    /// Whether other groups had not acknowledged everything at the last look.
+    var hasOutgoing = false
+}
+
+/// A replica that sleeps needs no ticks until `Sleep.end`. All that goes by `wakeTime` goes on: saves, timers, the ends
+/// of long polls. Whatever needs the other members wakes them.
+extension Replica {
+    package var isAsleep: Bool { raft.sleepState == .asleep }
+    /// Whether this replica sleeps, or its followers may.
+    package var isGroupAsleep: Bool { raft.sleepState != .awake }
+
+    /// Whether nothing is wrong here that ticks would have to see to.
+    private var maySleep: Bool {
+        sleep.timing != nil && group != GroupMachine.clusterGroup && damage == nil && block == nil && !isSplit
+            && !isStalled
+    }
+
+    /// Whether a leader has nothing to do until an input comes or something is due.
+    private var isIdle: Bool {
+        guard maySleep, isReady, !isExecutionHeld, time >= retryTime, queue.isEmpty, !hasOpenBatch, openChange == nil,
+            waitingChanges.isEmpty, !sleep.hasOutgoing, !isCheckWanted
+        else { return false }
+        if let wanted = wantedLevel, min(wanted, supportedLevel) > featureLevel { return false }
+        return areStatesCompared && withRaft { $0.canSleep }
+    }
+
+    private var areStatesCompared: Bool {
+        limits.checkMilliseconds == 0 || raft.members.allMembers.count == 1
+            || position.appliedIndex <= checkedIndex && !vote.isOpen
+    }
+
+    /// Called before an input is taken. What is not named here wakes by what follows from it (`reviewSleep`).
+    func wake(for input: ReplicaInput) {
+        switch input {
+        case .submitted, .scheduled, .poisoned, .changeMembers, .transferLeadership, .read, .chooseState, .checkStates,
+            .wake:
+            stayAwake()
+        case .mayLead: if raft.role == .leader { stayAwake() }
+        case .received(let message):
+            switch message.body {
+            case .readIndexRequest: sleep.idleTicks = 0
+            case .heartbeat(let heartbeat) where heartbeat.offersSleep:
+                raft.acceptsSleep = maySleep
+                if message.from == raft.leader { sleep.end = nil }
+            default: break
+            }
+        default: break
+        }
+    }
+
+    private func stayAwake() {
+        sleep.idleTicks = 0
+        raft.wake()
+    }
+
+    /// Called with every tick of a replica that does not sleep.
+    func countIdleTick() {
+        guard sleep.timing != nil, raft.role == .leader, raft.sleepState == .awake, isIdle else {
+            sleep.idleTicks = 0
+            return
+        }
+        let last = raft.lastIndex
+        sleep.idleTicks = last == sleep.lastIndex ? sleep.idleTicks + 1 : 0
+        sleep.lastIndex = last
+        guard let timing = sleep.timing, sleep.idleTicks >= timing.idleTicks else { return }
+        sleep.idleTicks = 0
+        raft.offerSleep()
+    }
+
+    /// The safety net for whatever the watch of nodes does not see.
+    func tickAsleep() {
+        guard let end = sleep.end, time >= end else { return }
+        sleep.end = nil
+        guard raft.role == .leader else { return raft.wake() }
+        isUpkeepDue = true
+        raft.renewSleep()
+    }
+
+    /// Called at the end of every step: wakes if there is a reason, and says how long a sleep lasts.
+    func reviewSleep() throws {
+        if isGroupAsleep {
+            if raft.role == .leader ? isIdle : maySleep { raft.reviewSleep() } else { raft.wake() }
+            while hasReady { try handle(raft.ready()) }
+        }
+        guard isAsleep, let timing = sleep.timing else {
+            sleep.end = nil
+            return
+        }
+        if sleep.end == nil { sleep.end = time + (raft.role == .leader ? timing.round : timing.patience) }
+    }
+
+    func noteSilence(of node: NodeID, ticks: Int) {
+        // No ticks would count it, and it must not be taken for a successor.
+        if isAsleep { silentTicks[node] = raft.configuration.electionTicks }
+        raft.reportSilent(node, ticks: ticks)
+    }
+}

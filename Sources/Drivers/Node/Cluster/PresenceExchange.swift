@@ -1,0 +1,64 @@
+import ClusterTransport
+import Identifiers
+import RaftCore
+import ReplicaCore
+import Synchronization
+
+/// Exchanges signs of life with the other nodes, and tells the groups of instances who has fallen silent and who is
+/// back: those that sleep do not notice by themselves. It never waits, and does nothing with one group of instances.
+final class PresenceExchange: Sendable {
+    private let groups: NodeGroups
+    private let link: ClusterLink
+    private let clock: NodeClock
+    /// Held while replicas are told, so that they hear everything in its order.
+    private let presence = Mutex(NodePresence(tick: HostTiming().tick))
+
+    init(groups: NodeGroups, link: ClusterLink, clock: NodeClock) {
+        self.groups = groups
+        self.link = link
+        self.clock = clock
+    }
+
+    /// Called about once a tick, by a thread that no disk holds up.
+    func tick() {
+        guard groups.placement.letsGroupsSleep else { return }
+        let others = groups.membership.configuration.allMembers.filter { $0 != link.node }
+        var isSignDue = false
+        update { presence in
+            let outcome = presence.tick(others: others, now: clock.now)
+            isSignDue = outcome.isSignDue
+            return outcome.news
+        }
+        guard isSignDue else { return }
+        let payload = ForwardedRequest.signOfLife.encoded()
+        for peer in link.reach.connected {
+            link.ask(payload, of: peer, timeout: .seconds(1), as: RequestTicket()) { _ in }
+        }
+    }
+
+    func heard(_ node: NodeID) { update { $0.heard(node, now: clock.now) } }
+
+    func disconnected(_ node: NodeID) { update { $0.disconnected(node) } }
+
+    /// Whether replicas are to be told that messages to a node were lost.
+    func noteLoss(to node: NodeID) -> Bool {
+        !groups.placement.letsGroupsSleep || presence.withLock { $0.noteLoss(to: node, now: clock.now) }
+    }
+
+    /// Tells a replica that starts later than the node.
+    func remind(_ runner: GroupRunner) {
+        presence.withLock { presence in
+            for input in presence.reminders { runner.post(input) }
+        }
+    }
+
+    private func update(_ change: (inout NodePresence) -> [ReplicaInput]) {
+        guard groups.placement.letsGroupsSleep else { return }
+        presence.withLock { presence in
+            // Also those that are still starting; the mailboxes of all others are closed.
+            for input in change(&presence) {
+                for runner in groups.possible.dropFirst() { runner.post(input) }
+            }
+        }
+    }
+}

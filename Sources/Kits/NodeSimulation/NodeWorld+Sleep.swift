@@ -1,0 +1,63 @@
+import Identifiers
+import RaftCore
+import ReplicaCore
+import Simulation
+
+/// Where there are several groups of instances they sleep, and nodes watch each other for them.
+extension NodeWorld {
+    func beginPresence(_ host: SimulatedHost) {
+        guard self.options.sleep != nil, !self.options.isAlone else { return }
+        host.presence = NodePresence(tick: Int64(self.options.tickTime))
+        // Its connections are new ones. Across a cut it is missed by its silence alone.
+        for other in self.hosts where other !== host && other.isUp && !self.isCut(host.id, other.id) {
+            self.plan(on: other, after: 0) { [unowned self] in
+                self.tellGroups(other.presence?.disconnected(host.id) ?? [], of: other)
+            }
+        }
+        self.tickPresence(host)
+    }
+
+    private func tickPresence(_ host: SimulatedHost) {
+        self.plan(on: host, after: self.options.tickTime) { [unowned self] in
+            self.tickPresence(host)
+            let others = self.hosts.filter { $0 !== host }
+            guard let outcome = host.presence?.tick(others: others.map(\.id), now: self.trueTime) else { return }
+            for other in others where outcome.isSignDue && other.isUp { self.sendSign(from: host.id, to: other) }
+            self.tellGroups(outcome.news, of: host)
+        }
+    }
+
+    private var trueTime: WallTime { NodeWorld.epoch + Int64(self.now) }
+
+    private func sendSign(from node: NodeID, to target: SimulatedHost) {
+        self.bring(from: node, to: target) { [unowned self] in
+            self.tellGroups(target.presence?.heard(node, now: self.trueTime) ?? [], of: target)
+        }
+    }
+
+    /// Has the replica of a node woken, past the thread of this node's own.
+    func wake(_ number: GroupID, at node: NodeID, from host: SimulatedHost) {
+        let target = self.host(node)
+        self.bring(from: host.id, to: target) { [unowned self] in
+            if let group = target.group(number) { self.step(target, group, [.wake]) }
+        }
+    }
+
+    /// A paused process finds what has come when it runs again.
+    private func bring(from node: NodeID, to target: SimulatedHost, _ body: @escaping () -> Void) {
+        self.carry(from: node, to: target.id) { [unowned self] in self.plan(on: target, after: 0, body) }
+    }
+
+    private func tellGroups(_ news: [ReplicaInput], of host: SimulatedHost) {
+        guard !news.isEmpty else { return }
+        for group in host.groups where group.number != .cluster { self.step(host, group, news) }
+    }
+
+    /// Called after each turn of a group.
+    func tellOfSleep(_ host: SimulatedHost, _ group: HostedGroup) {
+        guard group.replica.isGroupAsleep != group.wasAsleep else { return }
+        group.wasAsleep.toggle()
+        if group.wasAsleep, !group.isLeader { self.count(.sleep) }
+        self.gateway.take(.asleep(group.wasAsleep), at: host, group)
+    }
+}
