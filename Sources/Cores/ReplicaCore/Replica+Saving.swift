@@ -17,6 +17,8 @@ struct Unsaved {
     var leaving: Int?
     /// Whether stored chains wait for that save.
     var holdsChains = false
+    /// Changes rest in memory so many times as long as usual.
+    var stretch: Int64 = 1
 
     var isUnderWay: Bool { leaving != nil }
 }
@@ -30,7 +32,15 @@ extension Replica {
     func noteUnsaved() {
         guard unsaved.saveTime == nil else { return }
         unsaved.since = time
-        unsaved.saveTime = time + limits.saveMilliseconds
+        unsaved.saveTime = time + limits.saveMilliseconds * unsaved.stretch
+    }
+
+    /// Lets changes rest in memory so many times as long as usual (`WritePace`). A save that is due is never put off.
+    package func stretchSaves(by factor: Int64) {
+        if factor < unsaved.stretch, let due = unsaved.saveTime {
+            unsaved.saveTime = min(due, unsaved.since + limits.saveMilliseconds * factor)
+        }
+        unsaved.stretch = factor
     }
 
     /// Who reads without waiting is to see what is not much older than a second.

@@ -29,12 +29,12 @@ final class CrashFile: @unchecked Sendable {
     }
 
     private static let stride = 256
-    fileprivate static let placeCount = 33
+    fileprivate static let placeCount = GroupCounts.limit + 1
     private static let recordCount = 16
     private static let markPosition = (placeCount + recordCount) * stride
-    private static let length = 16_384
+    private static let length = markPosition + stride
     /// Another number for another layout; the counts of an earlier one are dropped.
-    private static let layoutMark: UInt64 = 0x5448_4C57_4352_0003
+    private static let layoutMark: UInt64 = 0x5448_4C57_4352_0004
 
     private let page: UnsafeMutableRawPointer
     private let lock = Mutex(())

@@ -11,9 +11,33 @@ import SQLite
 import StateStore
 import Synchronization
 
-/// The body of a group's thread: gives inputs to the `GroupHost`, and does what that decides.
-final class GroupLoop {
-    private static let watchNanoseconds: Int64 = 100_000
+/// Gives a group's inputs to its `GroupHost`, and does what that decides. Sending and writing to the log are left to
+/// `GroupRounds`, which does them for many groups at once.
+///
+/// `@unchecked Sendable`: one thread has it at a time, and hands it to the next through a lock.
+final class GroupLoop: @unchecked Sendable {
+    /// Where a step has got to.
+    enum Progress {
+        /// The turn is over. `expectsCommand` says that it has served a client of a node that is alone.
+        case rests(until: WallTime, expectsCommand: Bool)
+        /// The next step is due at once.
+        case goesOn
+        /// It goes on with `wrote`.
+        case writes(LogWrite)
+        /// It goes on with `finishSlowStep`, on a thread that no other group needs.
+        case takesLong
+        case failed
+    }
+
+    /// What the history has to look at when it changes.
+    private struct HistoryMark: Equatable {
+        var applied = LogIndex.zero
+        var saved = LogIndex.zero
+        var archivedPending = 0
+        var archivedStep: Int64 = 0
+        var given = 0
+    }
+
     /// So many ended instances, or all after so many milliseconds, go to the history together: each step costs as much
     /// as some instances, and the history looks after them no more often.
     private static let endedTogether = 256
@@ -45,13 +69,28 @@ final class GroupLoop {
     /// Of the state that the identities were last read from.
     private var identitiesRead: (version: Int64, generation: UInt64) = (0, 0)
 
+    /// Of the present step: what is still to be done, and what came of the rest.
+    private var actions: ArraySlice<HostAction> = []
+    private var results: [HostInput] = []
+    /// Nil between turns. `step` is that of the history whose instances are to leave.
+    private var turn: (step: Int64?, hasCommand: Bool)?
+    private var hasFailed = false
+    private let tickPhase: Int64
+    private var pace: WritePace
+    /// How many ended instances were given to the history in all.
+    private var given = 0
+    private var historyMark = HistoryMark()
+
     private var replica: Replica { host.replica }
+    var group: GroupID { runner.group }
+    var mailbox: GroupMailbox { runner.mailbox }
 
     init(
         runner: GroupRunner,
         replica: Replica,
         files: GroupStorage,
         connections: GroupConnections,
+        tickPhase: Int64,
         clock: NodeClock,
         logger: Logger
     ) {
@@ -60,53 +99,139 @@ final class GroupLoop {
         self.connections = connections
         self.clock = clock
         self.logger = logger
+        self.tickPhase = tickPhase
+        pace = WritePace(now: clock.now)
         host = GroupHost(replica: replica, timing: HostTiming(), time: clock.now)
         files.serve(replica, runner)
     }
 
     func begin() throws {
         // The log is finite, and nothing is added to it meanwhile.
-        try host.begin { repeat { try takeTurn([]) } while host.hasWorkLeft }
+        try host.begin { repeat { try takeTurnAlone() } while host.hasWorkLeft }
         let quarantines = try replica.quarantines
         runner.view.withLock { $0.quarantines = quarantines }
         publish()
     }
 
-    func run() {
-        do {
-            while let arrived = runner.mailbox.takeInputs(until: host.wakeTime) {
-                var inputs = wanted(arrived)
-                let step = try addNews(to: &inputs)
-                try takeTurn(inputs)
-                if let step { leavingSteps.append((step, replica.archivedInAll)) }
-                runner.glances.answer { [replica, files] in
-                    replica.damage == nil ? files.state.unsavedRows(of: $0, key: $1) : nil
-                }
-                giveEnded()
-                publish()
-                if replica.isAlone, arrived.contains(where: GroupLoop.isCommand) {
-                    runner.mailbox.watch(nanoseconds: GroupLoop.watchNanoseconds)
-                }
-            }
-            try replica.saveAtTheEnd()
-        } catch {
-            connections.fail("group \(runner.group) cannot go on: \(error)")
+    /// Saves what can be, once no thread steps the group any more.
+    func end() { attempt { try replica.saveAtTheEnd() } }
+
+    /// Takes what has arrived, and does what follows from it as far as that needs no waiting.
+    func step(send: ([RaftMessage]) -> Void) -> Progress {
+        let progress = attempt { () throws -> Progress in
+            try decide(try takeInputs())
+            return try carryOut(send)
+        }
+        return progress ?? .failed
+    }
+
+    /// Goes on with a step whose write is durable, or has failed.
+    func wrote(failure: (any Error)?, send: ([RaftMessage]) -> Void) -> Progress {
+        runner.vitals.writeMark.wrappingAdd(1, ordering: .relaxed)
+        let progress = attempt { () throws -> Progress in
+            results.append(try failure.map(GroupStorage.noSpace) ?? .written)
+            return try carryOut(send)
+        }
+        return progress ?? .failed
+    }
+
+    /// Puts another state in place. The step after that closes and removes the old one, which takes long as well.
+    func finishSlowStep() {
+        attempt {
+            try performAll()
+            _ = endStep()
+            try decide(try takeInputs())
+            try performAll()
+            _ = endStep()
         }
     }
+
+    /// - Returns: nil if the group has failed, now or earlier.
+    @discardableResult
+    private func attempt<Value>(_ body: () throws -> Value) -> Value? {
+        guard !hasFailed else { return nil }
+        do {
+            return try body()
+        } catch {
+            hasFailed = true
+            connections.fail("group \(runner.group) cannot go on: \(error)")
+            return nil
+        }
+    }
+
+    private func takeInputs() throws -> [HostInput] {
+        let arrived = mailbox.takeArrived(beginsTurn: turn == nil)
+        var inputs = wanted(arrived)
+        guard turn == nil else { return inputs }
+        let step = try addNews(to: &inputs)
+        turn = (step, arrived.contains(where: GroupLoop.isCommand))
+        return inputs
+    }
+
+    private func carryOut(_ send: ([RaftMessage]) -> Void) throws -> Progress {
+        while let action = actions.first {
+            switch action {
+            case .replica(.send(let messages)): send(messages)
+            case .write(let work) where work.append.snapshot != nil: return .takesLong
+            case .installState, .stateChanged: return .takesLong
+            case .write(let work) where !isPaused(work):
+                actions.removeFirst()
+                runner.vitals.writeMark.wrappingAdd(1, ordering: .relaxed)
+                return .writes(files.logWrite(work))
+            default: try perform(action, &results)
+            }
+            actions.removeFirst()
+        }
+        return endStep()
+    }
+
+    private func endStep() -> Progress {
+        guard !finishStep(), let ended = turn.take() else { return .goesOn }
+        if let step = ended.step { leavingSteps.append((step, replica.archivedInAll)) }
+        runner.glances.answer { [replica, files] in
+            replica.damage == nil ? files.state.unsavedRows(of: $0, key: $1) : nil
+        }
+        let givenBefore = given
+        giveEnded()
+        pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)
+        replica.stretchSaves(by: pace.saveStretch)
+        publish()
+        tellHistory()
+        guard !mailbox.hasNews else { return .goesOn }
+        let time = hasEnded ? min(host.wakeTime, nextGiving) : host.wakeTime
+        return .rests(until: time, expectsCommand: ended.hasCommand && replica.isAlone)
+    }
+
+    /// The history looks at a group only when there may be something for it.
+    private func tellHistory() {
+        let mark = HistoryMark(
+            applied: replica.appliedIndex,
+            saved: files.state.position.appliedIndex,
+            archivedPending: replica.archivedPending,
+            archivedStep: archivedStep,
+            given: given
+        )
+        guard mark != historyMark else { return }
+        historyMark = mark
+        runner.history?.wake(stretch: pace.stretch)
+    }
+
+    private var hasEnded: Bool { !files.state.ended.isEmpty && replica.damage == nil }
+    private var nextGiving: WallTime { lastGiven + GroupLoop.endedMilliseconds * pace.stretch }
 
     /// What ended lately goes from memory to the history.
     private func giveEnded() {
         let gone = replica.archivedInAll - replica.archivedPending
         while let first = leavingSteps.first, first.end <= gone { archivedStep = leavingSteps.removeFirst().step }
-        guard !files.state.ended.isEmpty, replica.damage == nil else { return }
+        guard hasEnded else { return }
         let now = clock.now
-        guard files.state.ended.count >= GroupLoop.endedTogether || now - lastGiven >= GroupLoop.endedMilliseconds
-        else { return }
+        guard files.state.ended.count >= GroupLoop.endedTogether || now >= nextGiving else { return }
         lastGiven = now
         do {
             let applied = replica.position.appliedIndex
             guard let ended = try files.state.takeEnded(limit: runner.ended.room, at: applied) else { return }
             runner.ended.post(ended, generation: files.generation)
+            given += ended.keys.count
         } catch {
             // They leave with a save. Something of theirs cannot be read.
             if (error as? any StorageFailure)?.isDamage ?? false { runner.post(.damageFound("\(error)")) }
@@ -155,20 +280,33 @@ final class GroupLoop {
         return step
     }
 
-    /// Steps the host until its turn ends.
-    private func takeTurn(_ first: [HostInput]) throws {
-        var inputs = first
-        var results: [HostInput] = []
+    /// Steps the host until its turn ends, on a thread that has no other group.
+    private func takeTurnAlone() throws {
+        var inputs: [HostInput] = []
         while true {
-            let actions = try host.step(inputs, time: clock.now)
-            // A core that has stopped itself takes nothing more; nobody may be led to believe otherwise.
-            if let fault = replica.fault { throw NodeFailure("the consensus core has stopped: \(fault)") }
-            results.removeAll(keepingCapacity: true)
-            for action in actions { try perform(action, &results) }
-            let isCheckpointDue = files.state.isCheckpointDue
-            guard host.finishStep(results, isCheckpointDue: isCheckpointDue, time: clock.now) else { return }
-            inputs = wanted(runner.mailbox.takeArrived())
+            try decide(inputs)
+            try performAll()
+            guard finishStep() else { return }
+            inputs = wanted(mailbox.takeArrived())
         }
+    }
+
+    private func decide(_ inputs: [HostInput]) throws {
+        actions = try host.step(inputs, time: clock.now)[...]
+        // A core that has stopped itself takes nothing more; nobody may be led to believe otherwise.
+        if let fault = replica.fault { throw NodeFailure("the consensus core has stopped: \(fault)") }
+        host.alignTick(phase: tickPhase)
+    }
+
+    private func performAll() throws {
+        while let action = actions.popFirst() { try perform(action, &results) }
+    }
+
+    /// - Returns: whether the turn goes on.
+    private func finishStep() -> Bool {
+        defer { results.removeAll(keepingCapacity: true) }
+        actions = []
+        return host.finishStep(results, isCheckpointDue: files.state.isCheckpointDue, time: clock.now)
     }
 
     // MARK: Actions
@@ -177,7 +315,7 @@ final class GroupLoop {
         switch action {
         case .replica(let action): perform(action)
         case .write(let work): results.append(try write(work))
-        case .checkpoint: files.beginCheckpoint()
+        case .checkpoint: files.beginCheckpoint { [mailbox = runner.mailbox] in mailbox.wake() }
         case .survey:
             let held = min(connections.heldIndex(runner.group), runner.logHolds.heldIndex(now: clock.now))
             let needed = (history: runner.historyIndex.withLock { $0 }, held: held)
@@ -224,13 +362,17 @@ final class GroupLoop {
     private func write(_ work: LogWork) throws -> HostInput {
         // Putting a snapshot in place may take long on a healthy disk.
         guard work.append.snapshot == nil else { return try files.write(work) }
+        guard !isPaused(work) else { return .noSpace("replication is paused until more space is free") }
         let vitals = runner.vitals
-        if vitals.isReplicationPaused.load(ordering: .relaxed), replica.role != .leader, !work.append.entries.isEmpty {
-            return .noSpace("replication is paused until more space is free")
-        }
         vitals.writeMark.wrappingAdd(1, ordering: .relaxed)
         defer { vitals.writeMark.wrappingAdd(1, ordering: .relaxed) }
         return try files.write(work)
+    }
+
+    /// Whether the disk has too little space for what a leader sends.
+    private func isPaused(_ work: LogWork) -> Bool {
+        runner.vitals.isReplicationPaused.load(ordering: .relaxed) && replica.role != .leader
+            && !work.append.entries.isEmpty
     }
 
     /// Only what is committed: an open batch has its effects in the state.

@@ -8,7 +8,7 @@ import ReplicaCore
 import StateStore
 import Synchronization
 
-/// Runs one group's replica on a thread of its own: collects inputs, lets the replica decide, does what it says.
+/// One group on this node: what arrives for its replica, what others see of it, and its start and end.
 final class GroupRunner: Sendable {
     let group: GroupID
     let mailbox: GroupMailbox
@@ -42,7 +42,7 @@ final class GroupRunner: Sendable {
     private let link: ClusterLink?
     private let clock: NodeClock
     private let logger: Logger
-    private let finished = DispatchSemaphore(value: 0)
+    private let running = Mutex<(loop: GroupLoop, threads: GroupThreads)?>(nil)
     private let isStarted = Atomic<Bool>(false)
 
     init(group: GroupID, node: NodeID, link: ClusterLink?, clock: NodeClock, logger: Logger) {
@@ -50,7 +50,7 @@ final class GroupRunner: Sendable {
         self.link = link
         self.clock = clock
         self.logger = logger
-        mailbox = GroupMailbox(clock: clock)
+        mailbox = GroupMailbox(group: group)
         glances = GlanceDesk(mailbox: mailbox, clock: clock)
         requests = RequestDesk(node: node, group: group, mailbox: mailbox, link: link, clock: clock)
     }
@@ -60,6 +60,9 @@ final class GroupRunner: Sendable {
     /// Whether requests go by what other nodes report, and queries to them.
     var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
     var sight: GroupSight { sights.withLock { $0.elsewhere ?? $0.own } }
+
+    /// Nil without a replica, and for a group without instances.
+    var history: HistoryRunner? { readers.withLock { $0?.history } }
 
     func see(own sight: GroupSight) { see { $0.own = sight } }
     func see(elsewhere sight: GroupSight?) { see { $0.elsewhere = sight } }
@@ -92,11 +95,14 @@ final class GroupRunner: Sendable {
     func post(_ input: ReplicaInput) -> Bool { mailbox.post(input) }
 
     /// Says what is in the history that belongs to this generation of the state. What comes for an earlier one than
-    /// that in use is forgotten: the history in use may not have it. Nobody waits for it: it is taken with the next
-    /// input or tick.
+    /// that in use is forgotten: the history in use may not have it. Nobody waits for it.
     func postArchived(_ keys: [Key], generation: UInt64, step: Int64) {
         archived.withLock { $0.append((generation, keys, step)) }
+        mailbox.wake()
     }
+
+    /// Somebody has read what is saved without asking for more.
+    func noteSavedRead() { if !wasSavedRead.exchange(true, ordering: .relaxed) { mailbox.wake() } }
 
     /// - Returns: instances that may leave the state, and how far the history must be that has them.
     func takeArchived(generation: UInt64) -> (keys: [Key], step: Int64) {
@@ -107,8 +113,11 @@ final class GroupRunner: Sendable {
         }
     }
 
-    /// Gives the group's thread a state in place of a damaged one; it is taken with the next tick.
-    func postRepair(_ fetched: StateFetch.Result) { fetchedState.withLock { $0 = fetched } }
+    /// Gives the group's thread a state in place of a damaged one.
+    func postRepair(_ fetched: StateFetch.Result) {
+        fetchedState.withLock { $0 = fetched }
+        mailbox.wake()
+    }
 
     func takeFetchedState() -> StateFetch.Result? { fetchedState.withLock { $0.take() } }
 
@@ -120,18 +129,20 @@ final class GroupRunner: Sendable {
         requests.tell(.trouble(reason))
     }
 
-    /// Starts the thread. `makeReplica` runs on it: the state's connection belongs to that thread.
+    /// Makes the replica and brings it up to its log, on a thread that no other group needs; then `threads` step it.
     func start(
         log: any DurableLog,
         incarnation: IncarnationID,
         generation: UInt64,
         connections: GroupConnections,
+        threads: GroupThreads,
         makeReplica: @escaping @Sendable () throws -> (Replica, SQLiteState)
     ) throws {
         let outcome = Mutex<Result<Void, any Error>?>(nil)
         let started = DispatchSemaphore(value: 0)
-        let thread = Thread { [self] in
-            Thread.current.name = "group-\(group)"
+        threads.expect(group)
+        isStarted.store(true, ordering: .relaxed)
+        GroupThread.start("group-start") { [self] in
             do {
                 let (replica, state) = try makeReplica()
                 let storage = GroupStorage(
@@ -141,6 +152,7 @@ final class GroupRunner: Sendable {
                     state: state,
                     generation: generation,
                     installer: connections.installer,
+                    saver: threads.saver(of: group),
                     logger: logger
                 )
                 let loop = GroupLoop(
@@ -148,22 +160,19 @@ final class GroupRunner: Sendable {
                     replica: replica,
                     files: storage,
                     connections: connections,
+                    tickPhase: threads.tickPhase,
                     clock: clock,
                     logger: logger
                 )
                 try loop.begin()
+                running.withLock { $0 = (loop, threads) }
+                threads.add(loop, log: log, send: connections.send)
                 outcome.withLock { $0 = .success(()) }
-                started.signal()
-                loop.run()
             } catch {
                 outcome.withLock { $0 = .failure(error) }
-                started.signal()
             }
-            finished.signal()
+            started.signal()
         }
-        thread.stackSize = 8 << 20
-        isStarted.store(true, ordering: .relaxed)
-        thread.start()
         started.wait()
         try outcome.withLock { $0 }?.get()
     }
@@ -172,8 +181,7 @@ final class GroupRunner: Sendable {
 
     /// Ends the replica of a node that goes on; requests are still taken, and another replica may be started.
     func endReplica() {
-        mailbox.stop()
-        if isStarted.exchange(false, ordering: .relaxed) { finished.wait() }
+        endLoop()
         mailbox.close()
         view.withLock { $0 = GroupView(trouble: $0.trouble) }
         dropFetchedState()
@@ -182,10 +190,18 @@ final class GroupRunner: Sendable {
         requests.tell(.leadershipEnded)
     }
 
-    /// Ends the thread after what it is doing; waits for it.
+    /// Takes the replica from its thread and saves it on the caller's.
+    private func endLoop() {
+        isStarted.store(false, ordering: .relaxed)
+        guard let (loop, threads) = running.withLock({ $0.take() }) else { return }
+        threads.remove(group)
+        mailbox.attach(nil)
+        loop.end()
+    }
+
+    /// Ends the replica after what it is doing; waits for it.
     func stop() {
-        mailbox.stop()
-        if isStarted.exchange(false, ordering: .relaxed) { finished.wait() }
+        endLoop()
         glances.close()
         requests.tell(.stopped)
     }

@@ -17,7 +17,7 @@ struct OpenedGroup {
     var source: SnapshotExchange.Source
 }
 
-/// Opens a group's files and starts its thread.
+/// Opens a group's files and starts its replica.
 struct GroupStarter {
     var folder: DataFolder
     var log: any DurableLog
@@ -27,12 +27,27 @@ struct GroupStarter {
     var members: Membership?
     /// How many groups of instances the data folder was made with.
     var groupCount: Int
+    var threads: GroupThreads
+
+    /// Files that a group has open at most while nobody searches it, and those that a node needs beside its groups.
+    private static let filesPerGroup = 16
+    private static let otherFiles = 128
+
+    /// - Throws: `NodeFailure` unless the process may open the files of so many groups.
+    static func checkFileLimit(groups: Int, limit: Int = ProcessFigures.fileLimit) throws {
+        let needed = otherFiles + groups * filesPerGroup
+        guard limit < needed else { return }
+        throw NodeFailure(
+            "Expected a limit of at least \(needed) open files for \(groups) groups, but it is \(limit); raise it "
+                + "(LimitNOFILE, ulimit -n)"
+        )
+    }
 
     /// The groups that the node has replicas of when it starts. Removes what is left of those that it has released.
     func groupsToStart() throws -> [GroupID] {
         // A node that joins a cluster with several groups is given some of them later.
         let first = members == nil && groupCount > 1 ? 0 : groupCount
-        let logged = try log.groups()
+        let logged = Set(try log.groups())
         return try [.cluster]
             + GroupCounts.groups(GroupCounts.limit).filter { group in
                 // Files of a group that the log has lost keep the node from starting.
@@ -74,7 +89,7 @@ struct GroupStarter {
         return OpenedGroup(group: group, incarnation: incarnation, status: status, source: source)
     }
 
-    /// Starts the thread of a group.
+    /// Starts the replica of a group.
     func start(
         _ runner: GroupRunner,
         _ opened: OpenedGroup,
@@ -97,6 +112,7 @@ struct GroupStarter {
             incarnation: opened.incarnation,
             generation: generation,
             connections: connections,
+            threads: threads,
             makeReplica: { [configuration, groupCount] in
                 let options = GroupStarter.stateOptions(groups: max(groupCount, Int(opened.group.rawValue)))
                 let state = try states.open(generation, mayCreate: isNew, options: options)
@@ -207,8 +223,11 @@ struct GroupStarter {
 
     static var stateOptions: StateOptions { stateOptions(groups: 1) }
 
-    /// Groups share the room for what was read.
-    private static func stateOptions(groups: Int) -> StateOptions {
-        StateOptions(cacheBytes: max(8 << 20, (128 << 20) / groups))
+    /// Groups share the room for what was read, and for what is not saved yet.
+    static func stateOptions(groups: Int) -> StateOptions {
+        var options = StateOptions(cacheBytes: max(1 << 20, (128 << 20) / groups))
+        options.readerCacheBytes = min(options.readerCacheBytes, options.cacheBytes / 2)
+        options.unsavedBytes = min(options.unsavedBytes, max(8 << 20, (128 << 20) / groups))
+        return options
     }
 }

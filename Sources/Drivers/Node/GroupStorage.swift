@@ -36,6 +36,7 @@ final class GroupStorage {
         state: SQLiteState,
         generation: UInt64,
         installer: (any SnapshotInstalling)?,
+        saver: DispatchQueue,
         logger: Logger
     ) {
         self.group = group
@@ -45,7 +46,7 @@ final class GroupStorage {
         self.generation = generation
         self.installer = installer
         self.logger = logger
-        saver = DispatchQueue(label: "state-\(group)")
+        self.saver = saver
     }
 
     /// The replica works on this state, and on those that take its place.
@@ -64,19 +65,27 @@ final class GroupStorage {
     ///
     /// - Throws: any failure of the disk but a lack of space: what reached it is unknown then, so the process must end.
     func write(_ work: LogWork) throws -> HostInput {
-        var write = LogWrite(
-            group: group,
-            incarnation: incarnation,
-            hardState: work.hardState,
-            entries: work.append.entries
-        )
+        var write = logWrite(work)
         do {
             if let snapshot = work.append.snapshot { return try install(snapshot, &write) }
             try log.append(write)
             return .written
-        } catch let error as RaftLogError where error.code == .diskFull {
-            return .noSpace("\(error)")
+        } catch {
+            return try Self.noSpace(error)
         }
+    }
+
+    /// What the log is to take of some work, but for a snapshot.
+    func logWrite(_ work: LogWork) -> LogWrite {
+        LogWrite(group: group, incarnation: incarnation, hardState: work.hardState, entries: work.append.entries)
+    }
+
+    /// What a host is told of a write that has failed.
+    ///
+    /// - Throws: the failure, unless it is a lack of space.
+    static func noSpace(_ failure: any Error) throws -> HostInput {
+        guard (failure as? RaftLogError)?.code == .diskFull else { throw failure }
+        return .noSpace("\(failure)")
     }
 
     /// Puts the files of a received snapshot in place, then makes the log and the state switch together.
@@ -149,11 +158,14 @@ final class GroupStorage {
     }
 
     /// Has the stored state's changes brought together by the thread that saves.
-    func beginCheckpoint() {
+    func beginCheckpoint(then tell: @escaping @Sendable () -> Void) {
         isCheckpointing = true
         state.beginCheckpoint()
         let checkpointing = state.checkpointing
-        saver.async { checkpointing?.run() }
+        saver.async {
+            checkpointing?.run()
+            tell()
+        }
     }
 
     /// How that went, once it is done. A state that has taken the place of another needs none yet.

@@ -1,4 +1,4 @@
-import Foundation
+import Dispatch
 import Identifiers
 import Logging
 import ProcessEngine
@@ -8,9 +8,11 @@ import ReplicaCore
 import StateStore
 import Synchronization
 
-/// Moves what is over to the history, on a thread of its own: the event stream and finished instances.
+/// Moves what is over to the history, on a thread that groups share: the event stream and finished instances. It works
+/// when it is woken, and when a partition expires.
 final class HistoryRunner: Sendable {
-    private static let pauseSeconds = 0.25
+    private static let pauseMilliseconds: Int64 = 250
+    private static let failureMilliseconds: Int64 = 1_000
     private static let instancesPerCopy = 2_000
     /// So many instances may wait to leave the state.
     private static let mostWaiting = ReplicaLimits().archivedPerSave
@@ -18,10 +20,28 @@ final class HistoryRunner: Sendable {
 
     private struct State {
         var isStopping = false
+        var isRoundDue = false
+        /// After a failure nothing is tried before this.
+        var retryTime = WallTime.min
         /// What a snapshot brought, to go on with.
         var replacement: (live: StateFile, folder: HistoryFolder, generation: UInt64)?
         /// Of the state that the history belongs to.
         var generation: UInt64
+    }
+
+    /// `@unchecked Sendable`: used under the lock of `work` alone.
+    private final class Work: @unchecked Sendable {
+        let archiver: HistoryArchiver
+        let eraser: HistoryEraser
+        let readers: ReaderPool
+        /// Whether there was a round since the last look.
+        var wasBusy = false
+
+        init(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, _ readers: ReaderPool) {
+            self.archiver = archiver
+            self.eraser = eraser
+            self.readers = readers
+        }
     }
 
     var group: GroupID { runner.group }
@@ -31,13 +51,15 @@ final class HistoryRunner: Sendable {
     private let damages: DamageWatch
     private let logger: Logger
     private let state: Mutex<State>
-    private let condition = NSCondition()
-    private let finished = DispatchSemaphore(value: 0)
+    private let queue: DispatchQueue
+    /// Nil once it has stopped; held during a round.
+    private let work = Mutex<Work?>(nil)
 
     init(
         _ runner: GroupRunner,
         generation: UInt64,
         _ log: any DurableLog,
+        queue: DispatchQueue,
         clock: NodeClock,
         _ damages: DamageWatch,
         logger: Logger
@@ -45,67 +67,98 @@ final class HistoryRunner: Sendable {
         state = Mutex(State(generation: generation))
         self.runner = runner
         self.log = log
+        self.queue = queue
         self.clock = clock
         self.damages = damages
         self.logger = logger
     }
 
-    func start(live: StateFile, folder: HistoryFolder, retention: Duration, readers: ReaderPool) throws {
-        let outcome = Mutex<Result<Void, any Error>?>(nil)
-        let started = DispatchSemaphore(value: 0)
-        let thread = Thread { [self] in
-            Thread.current.name = "history-\(runner.group)"
-            do {
-                let archiver = try HistoryArchiver(live: live, folder: folder, retention: retention)
-                runner.historyIndex.withLock { $0 = archiver.appliedIndex }
-                outcome.withLock { $0 = .success(()) }
-                started.signal()
-                run(archiver, HistoryEraser(live: live, folder: folder), readers: readers)
-            } catch {
-                outcome.withLock { $0 = .failure(error) }
-                started.signal()
-            }
-            finished.signal()
-        }
-        thread.start()
-        started.wait()
-        try outcome.withLock { $0 }?.get()
+    /// - Parameter isFrugal: whether files are closed while nothing happens.
+    func start(live: StateFile, folder: HistoryFolder, retention: Duration, readers: ReaderPool, isFrugal: Bool) throws
+    {
+        let archiver = try HistoryArchiver(live: live, folder: folder, retention: retention)
+        let index = archiver.appliedIndex
+        runner.historyIndex.withLock { $0 = index }
+        let opened = Work(archiver, HistoryEraser(live: live, folder: folder), readers)
+        work.withLock { $0 = opened }
+        // A partition that is begun after one look does not expire before the next.
+        let interval = min(max(retention.milliseconds, 10_000), 60_000)
+        later(1_000) { $0.look(every: interval, isFrugal: isFrugal) }
     }
 
+    /// Waits for the round in work, and closes the files.
     func stop() {
-        condition.lock()
         state.withLock { $0.isStopping = true }
-        condition.signal()
-        condition.unlock()
-        finished.wait()
+        work.withLock { $0 = nil }
     }
 
     /// Goes on with another state and the history that belongs to it.
     func switchTo(live: StateFile, folder: HistoryFolder, generation: UInt64) {
         state.withLock { $0.replacement = (live, folder, generation) }
+        wake()
     }
 
-    private func run(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, readers: ReaderPool) {
-        while true {
-            condition.lock()
-            if !state.withLock({ $0.isStopping }) {
-                _ = condition.wait(until: Date(timeIntervalSinceNow: HistoryRunner.pauseSeconds))
+    /// Has a round done after a pause, in which more may come.
+    ///
+    /// - Parameter stretch: see `WritePace`.
+    func wake(stretch: Int64 = 1) {
+        let wasDue = state.withLock { state -> Bool in
+            defer { state.isRoundDue = true }
+            return state.isRoundDue
+        }
+        if !wasDue { later(Self.pauseMilliseconds * stretch) { $0.run() } }
+    }
+
+    private func later(_ milliseconds: Int64, _ body: @escaping @Sendable (HistoryRunner) -> Void) {
+        queue.asyncAfter(deadline: .now() + .milliseconds(Int(milliseconds))) { [weak self] in
+            if let self { body(self) }
+        }
+    }
+
+    /// Sees to what nobody wakes it for: partitions that expire, and files that are not needed.
+    private func look(every interval: Int64, isFrugal: Bool) {
+        let wait = work.withLock { work -> Int64? in
+            guard let work else { return nil }
+            if isFrugal, !work.wasBusy {
+                work.archiver.closeFiles()
+                work.eraser.closeFiles()
             }
-            condition.unlock()
-            if state.withLock({ $0.isStopping }) { return }
+            if isFrugal { work.readers.closeIdle() }
+            work.wasBusy = false
+            return work.archiver.nextExpiry.map { $0 - GroupTime(by: clock.now) } ?? interval
+        }
+        guard let wait else { return }
+        if wait <= 0 { wake() }
+        later(wait <= 0 ? Self.failureMilliseconds : min(wait, interval)) {
+            $0.look(every: interval, isFrugal: isFrugal)
+        }
+    }
+
+    private func run() {
+        let retryTime = state.withLock { state -> WallTime in
+            state.isRoundDue = false
+            return state.retryTime
+        }
+        guard clock.now >= retryTime else { return wake() }
+        work.withLock { work in
+            guard let work else { return }
+            work.wasBusy = true
             do {
-                try round(archiver, eraser, readers: readers)
+                if try round(work.archiver, work.eraser, readers: work.readers) { wake() }
             } catch {
                 // Nothing is lost: the log and the state keep what the history does not have.
                 if !damages.note(error, group: group) {
                     logger.error("the history cannot be written now", metadata: ["error": "\(error)"])
                 }
-                Thread.sleep(forTimeInterval: 1)
+                let next = clock.now + Self.failureMilliseconds
+                state.withLock { $0.retryTime = next }
+                wake()
             }
         }
     }
 
-    private func round(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, readers: ReaderPool) throws {
+    /// - Returns: whether there is more to do, whatever happens in the group.
+    private func round(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, readers: ReaderPool) throws -> Bool {
         if let replacement = state.withLock({ $0.replacement }) {
             try archiver.switchTo(live: replacement.live, folder: replacement.folder)
             eraser.switchTo(live: replacement.live, folder: replacement.folder)
@@ -121,12 +174,12 @@ final class HistoryRunner: Sendable {
         try copyEntries(archiver, through: snapshot.appliedIndex, now: now)
         runner.historyIndex.withLock { $0 = archiver.appliedIndex }
         // Before the first entry nothing can have ended; an empty partition would have no beginning.
-        guard !archiver.isNew else { return }
+        guard !archiver.isNew else { return false }
         try moveInstances(archiver, snapshot, now: now)
         // Group time stands still while nothing happens; what has expired goes all the same.
         try archiver.dropExpired(now: max(snapshot.groupTime, GroupTime(by: clock.now)), readers: readers)
         // Last: what keeps it from its work must not keep the rest.
-        try eraser.erase()
+        return try eraser.erase() > 0 || eraser.hasWorkLeft
     }
 
     /// Has instances leave the state that the history has by then.

@@ -37,7 +37,14 @@ struct NodeBase: Sendable {
             founded: settings?.origin == .joiner && count > 1 ? nil : count,
             visible: max(count, try GroupCount.read(folder) ?? 1)
         )
-        let groups = NodeGroups(placement, node: node, link: link, clock: clock, logger: logger)
+        let groups = NodeGroups(
+            placement,
+            node: node,
+            link: link,
+            threadCount: configuration.groupThreads ?? max(1, ProcessFigures.processorCount / 2),
+            clock: clock,
+            logger: logger
+        )
         let crashFile = try CrashFile(folder: folder)
         self.configuration = configuration
         self.folder = folder

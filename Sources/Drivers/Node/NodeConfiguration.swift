@@ -21,6 +21,8 @@ package struct NodeConfiguration: Sendable {
     package var instanceBudget: InstanceBudget
     /// How many groups keep the instances; nil for as many as the folder was made with, or one.
     package var groups: Int?
+    /// How many threads step the groups of instances, at least one; nil for half the processors.
+    package var groupThreads: Int?
     /// For measurements: see `ReplicaLimits`; nil for what is usual.
     package var openBatches: Int?
     /// Seconds from the beginning of one scan of all files to that of the next, at least.

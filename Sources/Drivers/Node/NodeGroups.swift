@@ -14,9 +14,18 @@ struct NodeGroups: Sendable {
     let placement: KnownPlacement
     /// Nil for a node that is alone.
     let sites: SiteDirectory?
+    let threads: GroupThreads
 
     /// - Parameter link: nil for a node that is alone.
-    init(_ placement: KnownPlacement, node: NodeID, link: ClusterLink?, clock: NodeClock, logger: Logger) {
+    init(
+        _ placement: KnownPlacement,
+        node: NodeID,
+        link: ClusterLink?,
+        threadCount: Int = 1,
+        clock: NodeClock,
+        logger: Logger
+    ) {
+        threads = GroupThreads(count: threadCount, clock: clock)
         possible = (0...UInt32(GroupCounts.limit)).map { number in
             GroupRunner(group: GroupID(number), node: node, link: link, clock: clock, logger: logger)
         }
@@ -32,10 +41,15 @@ struct NodeGroups: Sendable {
     /// Those of them that this node serves from a replica of its own.
     var served: [GroupRunner] { all.filter { $0.isHosted && !$0.isElsewhere } }
     /// All that a replica runs of, also one that is still coming or about to go.
-    var hosted: [GroupRunner] { possible.filter(\.isHosted) }
+    var hosted: [GroupRunner] { possible[...threads.highestGroup].filter(\.isHosted) }
+    /// Whether there are so many groups that what each does by itself has to be rationed.
+    var areMany: Bool { placement.visibleCount > 32 }
 
     /// All that somebody may wait for.
-    var inUse: [GroupRunner] { possible.filter { $0.isHosted || $0.group.rawValue <= placement.visibleCount } }
+    var inUse: [GroupRunner] {
+        let visible = placement.visibleCount
+        return possible[...max(visible, threads.highestGroup)].filter { $0.isHosted || $0.group.rawValue <= visible }
+    }
 
     subscript(group: GroupID) -> GroupRunner? {
         possible.indices.contains(Int(group.rawValue)) ? possible[Int(group.rawValue)] : nil

@@ -29,7 +29,7 @@ struct NodeParts: Sendable {
     init(_ configuration: NodeConfiguration, logger: Logger) throws {
         let settings = try ClusterSettings.load(folder: configuration.dataFolder)
         let base = try NodeBase(configuration, settings, logger: logger)
-        let ticker = RequestTicker(runners: base.groups.inUse, reports: base.reports)
+        let ticker = RequestTicker(runners: base.groups.inUse, reports: base.reports, link: base.link)
         let undo = StartUndo(ticker, base.groups.possible.reversed(), base.log)
         try self.init(base, settings, ticker, undo)
         try begin(undo)
@@ -49,17 +49,17 @@ struct NodeParts: Sendable {
             crashFile: base.crashFile,
             configuration: base.configuration,
             members: Self.founders(settings, folder),
-            groupCount: base.formattedGroups
+            groupCount: base.formattedGroups,
+            threads: groups.threads
         )
         // Before anything is executed: what is due already may be what ended the process.
         base.crashFile.watchSignals()
         base.blame.reportGuilty()
-        let own = try starter.groupsToStart()
+        let own = Set(try starter.groupsToStart())
+        try GroupStarter.checkFileLimit(groups: own.count)
         for runner in groups.possible where !own.contains(runner.group) { runner.mailbox.close() }
-        let runners = own.compactMap { groups[$0] }
-        let opened = try runners.map {
-            try starter.open($0.group, hasHistory: $0.group != EngineGroups.cluster)
-        }
+        let runners = groups.possible.filter { own.contains($0.group) }
+        let opened = try mapGroups(runners) { try starter.open($0.group, hasHistory: $0.group != EngineGroups.cluster) }
         let sources = opened.map { ($0.group, $0.source) }
         let files = GroupFiles(Dictionary(uniqueKeysWithValues: sources), damages: base.damages)
         let right = LeadershipRight(runners: groups.possible, isClockKnown: settings == nil)
@@ -67,8 +67,9 @@ struct NodeParts: Sendable {
         let cluster = try settings.map { try ClusterParts($0, base, files, right, monitor) }
         let connections = Self.connections(base, cluster, right)
         ticker.start()
-        for (runner, group) in zip(runners, opened) {
-            try starter.start(runner, group, connections, cluster?.snapshots)
+        let replicas = Array(zip(runners, opened))
+        try mapGroups(replicas) { [snapshots = cluster?.snapshots] in
+            try starter.start($0.0, $0.1, connections, snapshots)
         }
         // From here on the log may hold promises.
         try folder.noteLog()
@@ -80,9 +81,9 @@ struct NodeParts: Sendable {
         placement = cluster.map {
             PlacementWatch(base, keeper: ReplicaKeeper(base, starter, files, $0, connections, right))
         }
-        for (runner, group) in zip(runners, opened) where group.source.history != nil {
-            try Self.attachReaders(base, runner, group.source, files)
-            undo.add { runner.stopReaders() }
+        undo.add { for runner in runners { runner.stopReaders() } }
+        try mapGroups(replicas.filter { $0.1.source.history != nil }) {
+            try NodeParts.attachReaders(base, $0.0, $0.1.source, files)
         }
         base.queryThreads.start()
         undo.add { base.queryThreads.shutdownGracefully { _ in } }
@@ -121,6 +122,8 @@ struct NodeParts: Sendable {
         hostWatch.stop()
         ticker.stop()
         cluster?.repairer.stop()
+        // Each saves its state, so those with a replica go side by side.
+        _ = try? mapGroups(base.groups.hosted.filter { $0.group != EngineGroups.cluster }) { $0.stop() }
         for runner in base.groups.possible.reversed() { runner.stop() }
         await cluster?.link.stop()
         for runner in base.groups.possible { runner.stopReaders() }
@@ -145,7 +148,7 @@ struct NodeParts: Sendable {
             tell: { cluster?.link.tell($2, of: $0, to: $1) },
             repair: { cluster?.repairer.begin($1, for: $0) },
             clusterLevel: { base.groups.clusterLevel },
-            sightChanged: { base.reports?.report() },
+            sightChanged: { base.reports?.hurry() },
             placement: base.groups.placement,
             fail: base.configuration.onFailure
         )
@@ -160,20 +163,24 @@ struct NodeParts: Sendable {
     ) throws {
         guard let ended = source.history else { preconditionFailure("this group has a history") }
         let live = source.folder.file(of: source.generation)
-        let pool = ReaderPool(live: live, history: ended, readers: 4, timeLimit: .seconds(10))
+        let isFrugal = base.groups.areMany
+        let pool = ReaderPool(live: live, history: ended, timeLimit: .seconds(10), keepsPartitions: !isFrugal)
         let history = HistoryRunner(
             runner,
             generation: source.generation,
             base.log,
+            queue: base.groups.threads.historian(of: runner.group),
             clock: base.clock,
             base.damages,
             logger: base.logger
         )
         let retention = base.configuration.historyRetention
-        try history.start(live: live, folder: ended, retention: retention, readers: pool)
+        try history.start(live: live, folder: ended, retention: retention, readers: pool, isFrugal: isFrugal)
         let readers = GroupReaders(pool: pool, history: history)
         files.attach(group: runner.group, opened: source.generation) { readers.switchTo($0) }
         runner.readers.withLock { $0 = readers }
+        // From now on the group says when there is more.
+        history.wake()
     }
 
     /// What looks after the folder, its space and the time.

@@ -35,6 +35,7 @@ final class RequestDesk: Sendable {
 
     private let state: Mutex<State>
     private let lastCaller = Atomic<UInt64>(0)
+    private let hasWaiters = Atomic<Bool>(false)
     private let group: GroupID
     private let mailbox: GroupMailbox
     /// Nil for a node that is alone.
@@ -56,6 +57,9 @@ final class RequestDesk: Sendable {
         )
         state = Mutex(State(requests: requests))
     }
+
+    /// Whether anybody waits here.
+    var isAwaited: Bool { hasWaiters.load(ordering: .relaxed) }
 
     private func newCaller() -> Caller { lastCaller.add(1, ordering: .relaxed).newValue }
 
@@ -115,6 +119,7 @@ final class RequestDesk: Sendable {
             if let newcomer { state.waiters[newcomer.caller] = newcomer.waiter }
             // What replicas are given arrives in order: it leaves before anybody else may come.
             follow(state.requests.take(input, now: clock.now), &state, &deliveries)
+            hasWaiters.store(!state.waiters.isEmpty, ordering: .relaxed)
         }
         for delivery in deliveries { deliver(delivery) }
     }

@@ -1,14 +1,25 @@
+import Identifiers
+import ReplicaCore
+
 /// Ends waiting whose time is over, for all groups, on a thread that never touches a disk: however long a group's
 /// thread is held up by one, callers are told in time.
 final class RequestTicker: Sendable {
     private static let interval = 0.05
+    /// A group at which nobody waits gets one tick in so many, and one when the links have changed.
+    private static let idleTicks = 20
 
     private let runners: @Sendable () -> [GroupRunner]
     private let reports: ReportExchange?
+    private let link: ClusterLink?
     private let signal = StopSignal()
 
     /// - Parameter runners: asked anew with every tick.
-    init(runners: @autoclosure @escaping @Sendable () -> [GroupRunner], reports: ReportExchange? = nil) {
+    init(
+        runners: @autoclosure @escaping @Sendable () -> [GroupRunner],
+        reports: ReportExchange? = nil,
+        link: ClusterLink? = nil
+    ) {
+        self.link = link
         self.runners = runners
         self.reports = reports
     }
@@ -18,8 +29,16 @@ final class RequestTicker: Sendable {
     func stop() { signal.stop() }
 
     private func run() {
+        var ticks = 0
+        var known: (Set<NodeID>?, String?, Int) = (nil, nil, 0)
         repeat {
-            for runner in runners() { runner.tickRequests() }
+            let all = runners()
+            let seen: (Set<NodeID>?, String?, Int) = (link?.reach.connected, link?.conflict.reason, all.count)
+            let isNews = seen.0 != known.0 || seen.1 != known.1 || seen.2 != known.2
+            let isForAll = isNews || ticks.isMultiple(of: RequestTicker.idleTicks)
+            known = seen
+            ticks += 1
+            for runner in all where isForAll || runner.requests.isAwaited { runner.tickRequests() }
             reports?.tick()
         } while signal.rest(seconds: RequestTicker.interval)
     }

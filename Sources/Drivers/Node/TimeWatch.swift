@@ -30,7 +30,7 @@ final class TimeWatch: Sendable {
     /// Compares the clocks, and logs what has changed.
     func look() {
         var worst = State()
-        for runner in runners {
+        for runner in runners where runner.isHosted {
             let time = runner.view.withLock { $0.groupTime }
             let finding = TimeFinding(groupTime: time, nodeTime: clock.now, wallTime: NodeClock.wall, allowed: allowed)
             if finding.weight > worst.finding.weight { worst = State(finding: finding, group: runner.group) }

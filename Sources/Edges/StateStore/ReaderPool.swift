@@ -18,6 +18,7 @@ package final class ReaderPool: Sendable {
     }
 
     private let timeLimit: Duration
+    private let keepsPartitions: Bool
     private let state: Mutex<State>
     private let free: DispatchSemaphore
 
@@ -27,10 +28,18 @@ package final class ReaderPool: Sendable {
     ///   - history: the very folder that the group's archiver uses; nil for a group without history.
     ///   - readers: number of queries that run at the same time.
     ///   - timeLimit: of one query. Counting all rows of a search gives up after a quarter of it.
-    package init(live: StateFile, history: HistoryFolder?, readers: Int = 4, timeLimit: Duration = .seconds(10)) {
+    ///   - keepsPartitions: whether partitions stay open between queries, at two or three file handles each.
+    package init(
+        live: StateFile,
+        history: HistoryFolder?,
+        readers: Int = 4,
+        timeLimit: Duration = .seconds(10),
+        keepsPartitions: Bool = true
+    ) {
         precondition(readers > 0, "Expected at least one reader, but got \(readers)")
         self.state = Mutex(State(live: live, history: history))
         self.timeLimit = timeLimit
+        self.keepsPartitions = keepsPartitions
         self.free = DispatchSemaphore(value: readers)
     }
 
@@ -125,6 +134,9 @@ package final class ReaderPool: Sendable {
         }
     }
 
+    /// Closes the connections that no query uses now.
+    package func closeIdle() { self.state.withLock { $0.idle = [] } }
+
     /// Closes the connections, those in use when their query ends. Later queries throw `SearchError.closed`.
     package func close() {
         self.state.withLock { state in
@@ -166,6 +178,7 @@ package final class ReaderPool: Sendable {
     }
 
     private func giveBack(_ reader: StateReader, _ era: UInt64) {
+        if !self.keepsPartitions { reader.closePartitions() }
         self.state.withLock { state in
             if state.isClosed || state.era != era { return }
             // Under the lock: a partition that is dropped later finds the reader among the idle ones.

@@ -57,6 +57,9 @@ final class StateReader: @unchecked Sendable {
         self.open = self.open.filter { history.contains(start: $0.key.partition) }
     }
 
+    /// Closes all partitions; a query opens those that it needs.
+    func closePartitions() { self.open = [:] }
+
     /// Runs a query in a snapshot that ends with it, and with `end` at the latest.
     func query<Result>(until end: ContinuousClock.Instant, _ body: () throws -> Result) throws -> Result {
         self.deadline.set(end)

@@ -83,6 +83,15 @@ struct ServeCommand: AsyncParsableCommand {
     var groups: Int?
 
     @Option(
+        help: ArgumentHelp(
+            "How many threads the groups of instances share: \(Self.threadBounds.lowerBound) to "
+                + "\(Self.threadBounds.upperBound). Default: half the processors.",
+            valueName: "number"
+        )
+    )
+    var groupThreads: Int?
+
+    @Option(
         name: .long,
         help: ArgumentHelp(
             "Let time go on from where a clock that was ahead has driven it, like 90s or 2h: see the log.",
@@ -175,6 +184,10 @@ struct ServeCommand: AsyncParsableCommand {
             let (least, most) = (Self.openBatchBounds.lowerBound, Self.openBatchBounds.upperBound)
             throw ValidationError("Expected --open-batches of \(least) to \(most), but got \(openBatches).")
         }
+        if let groupThreads, !Self.threadBounds.contains(groupThreads) {
+            let (least, most) = (Self.threadBounds.lowerBound, Self.threadBounds.upperBound)
+            throw ValidationError("Expected --group-threads of \(least) to \(most), but got \(groupThreads).")
+        }
         try access.check(host: host)
         guard let level = Logger.Level(rawValue: logLevel) else {
             throw ValidationError("Expected a log level like 'info' or 'warning', but got '\(logLevel)'.")
@@ -199,6 +212,7 @@ struct ServeCommand: AsyncParsableCommand {
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
         configuration.objectGrace = try objects.grace()
+        configuration.groupThreads = groupThreads
         configuration.actsAsNextRelease = actAsNextRelease
         configuration.jobLogBytes = Int64(runner.jobLogMegabytes) << 20
         configuration.recentLog = LineLogHandler.recent
@@ -207,6 +221,7 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     private static let scanBounds = 1...86_400
+    private static let threadBounds = 1...256
     private static let openBatchBounds = 1...64
 
     private static func bounds(_ range: ClosedRange<Int64>) -> String { "\(range.lowerBound) to \(range.upperBound)" }

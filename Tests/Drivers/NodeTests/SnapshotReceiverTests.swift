@@ -63,6 +63,13 @@ private final class Senders: Sendable {
     }
 }
 
+/// Stands for the thread of a group.
+private final class Sleeper: GroupWaker {
+    let isWoken = DispatchSemaphore(value: 0)
+
+    func wake(_ groups: [GroupID]) { isWoken.signal() }
+}
+
 /// A replica's mailbox, and a folder for what arrives.
 private struct Receiving {
     let runner = GroupRunner(
@@ -79,7 +86,12 @@ private struct Receiving {
         let runner = runner
         return await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                let inputs = runner.mailbox.takeInputs(until: NodeClock().now + 60_000) ?? []
+                let sleeper = Sleeper()
+                runner.mailbox.attach(sleeper)
+                var inputs = runner.mailbox.takeArrived()
+                if inputs.isEmpty, sleeper.isWoken.wait(timeout: .now() + 60) == .success {
+                    inputs = runner.mailbox.takeArrived()
+                }
                 guard case .received(let message)? = inputs.first else { return continuation.resume(returning: nil) }
                 continuation.resume(returning: message)
             }

@@ -37,7 +37,7 @@ import Testing
 
     @Test func `changes of the placement are passed on, and malformed ones are not`() async throws {
         let requests = [
-            ("groups", #"{"total":6}"#, 204), ("groups", #"{"total":33}"#, 400),
+            ("groups", #"{"total":6}"#, 204), ("groups", #"{"total":1025}"#, 400),
             ("move", #"{"group":2,"from":1,"to":4}"#, 204), ("move", #"{"group":0,"from":1,"to":4}"#, 400),
             ("drain", #"{"nodeId":4,"isDraining":false}"#, 204), ("drain", "{}", 400),
             ("balance", #"{"replicationFactor":5}"#, 204), ("pause", "{}", 204),

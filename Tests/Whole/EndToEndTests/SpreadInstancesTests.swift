@@ -67,6 +67,24 @@ import Testing
         }
     }
 
+    @Test func `sixty-four groups run on the two threads that they were given`() async throws {
+        try await TestServer.with { server in
+            try await server.start(["--groups", "64", "--group-threads", "2"])
+            try await server.deploy(Locations.example("one-task"))
+            let keys = try await Self.create(64, at: server)
+            #expect(Set(keys.map(Self.group)).count > 32)
+
+            let page = try await server.call(.post("/v2/process-instances/search", #"{"page":{"limit":100}}"#))
+            #expect(Set(page.items.map { $0.text("processInstanceKey") }) == keys)
+
+            let tasks = "/proc/\(try #require(server.process).identifier)/task"
+            let threads = try FileManager.default.contentsOfDirectory(atPath: tasks)
+            let names = Set(threads.compactMap { Files.text("\(tasks)/\($0)/comm") })
+            #expect(names.contains("group-2\n") && !names.contains("group-3\n"), "\(names)")
+            #expect(threads.count < 64 + 4 * ProcessInfo.processInfo.activeProcessorCount, "\(names)")
+        }
+    }
+
     @Test func `a definition is deleted from all groups, once no instance of it runs in any`() async throws {
         try await TestServer.with { server in
             try await server.start(["--groups", "3"])

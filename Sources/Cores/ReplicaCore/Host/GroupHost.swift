@@ -117,6 +117,12 @@ package final class GroupHost {
     /// All that was to be done is done. The time that it took was no pause.
     package func rested(time: WallTime) { lastRest = max(lastRest, time) }
 
+    /// Brings the next tick forward to a grid that the groups of a node share, so that their heartbeats leave together.
+    package func alignTick(phase: Int64) {
+        let aligned = WallTime(nextTick.rawValue - (nextTick.rawValue - phase) % timing.tick)
+        if aligned > now { nextTick = min(nextTick, aligned) }
+    }
+
     func act(_ action: HostAction) { actions.append(action) }
 
     private func take(_ input: HostInput, _ given: inout [ReplicaInput]) throws {

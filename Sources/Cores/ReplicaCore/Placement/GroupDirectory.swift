@@ -10,6 +10,8 @@ package struct GroupDirectory: Sendable {
         var report: NodeReport?
         /// Of its last report; without one, since when it is expected.
         var time: WallTime
+        /// The groups in the report.
+        var led: Set<GroupID> = []
     }
 
     private var nodes: [NodeID: Heard] = [:]
@@ -19,7 +21,7 @@ package struct GroupDirectory: Sendable {
     package init() {}
 
     package mutating func note(_ report: NodeReport, from node: NodeID, now: WallTime) {
-        nodes[node] = Heard(report: report, time: now)
+        nodes[node] = Heard(report: report, time: now, led: Set(report.led.map(\.group)))
         for led in report.led {
             // A leader that was deposed may not know it yet.
             if let known = groups[led.group]?.report, (led.term, led.index) < (known.term, known.index) { continue }
@@ -57,8 +59,8 @@ package struct GroupDirectory: Sendable {
     package subscript(group: GroupID) -> GroupReport? { groups[group]?.report }
 
     package func leader(of group: GroupID) -> NodeID? {
-        guard let leader = groups[group]?.leader, let report = report(of: leader) else { return nil }
-        return report.led.contains { $0.group == group } ? leader : nil
+        guard let leader = groups[group]?.leader, let heard = nodes[leader], heard.report != nil else { return nil }
+        return heard.led.contains(group) ? leader : nil
     }
 
     /// What a group's leader says; nil while it has none.

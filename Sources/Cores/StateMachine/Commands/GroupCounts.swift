@@ -4,8 +4,8 @@ package import Records
 /// How many groups of instances a cluster has. Groups are numbered from 1 and come into service in that order, so four
 /// numbers that only grow say how far each of them is (`docs/internals/placement.md`).
 package struct GroupCounts: Hashable, Sendable {
-    /// More would each have threads and files of their own.
-    package static let limit = 32
+    /// Each has files of its own, and a node may have all of them.
+    package static let limit = 1_024
 
     /// Those that the cluster was founded with.
     package let founded: Int

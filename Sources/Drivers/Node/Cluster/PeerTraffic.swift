@@ -3,6 +3,7 @@ import Identifiers
 import Logging
 import RaftCore
 import ReplicaCore
+import Synchronization
 
 /// Takes what comes from other nodes to whom it is for.
 final class PeerTraffic: TransportHandler {
@@ -14,6 +15,8 @@ final class PeerTraffic: TransportHandler {
     private let right: LeadershipRight
     private let clock: NodeClock
     private let logger: Logger
+    /// Before when the groups are not told again that a peer is out of reach.
+    private let nextUnreachable = Mutex<[NodeID: WallTime]>([:])
 
     init(
         link: ClusterLink,
@@ -37,15 +40,17 @@ final class PeerTraffic: TransportHandler {
 
     func received(_ messages: [RaftMessage]) {
         let now = clock.now
+        var inputs: [(mailbox: GroupMailbox, input: ReplicaInput)] = []
         for message in messages {
             groups[message.group]?.signs.note(message, at: now)
             if case .snapshot = message.body {
                 // Its files come first; then the replica gets the message.
                 snapshots.offered(message)
-            } else {
-                groups[message.group]?.post(.received(message))
+            } else if let runner = groups[message.group] {
+                inputs.append((runner.mailbox, .received(message)))
             }
         }
+        GroupMailbox.post(inputs)
     }
 
     func handle(_ request: IncomingRequest) { requests.handle(request) }
@@ -72,6 +77,12 @@ final class PeerTraffic: TransportHandler {
     }
 
     func unreachable(_ peer: NodeID) {
+        // Every message that is dropped says so, and would have all groups stepped. Raft repeats without being told.
+        if groups.areMany {
+            let now = clock.now
+            guard now >= nextUnreachable.withLock({ $0[peer] ?? WallTime.min }) else { return }
+            nextUnreachable.withLock { $0[peer] = now + 1_000 }
+        }
         for runner in groups.hosted { runner.post(.unreachable(peer)) }
     }
 

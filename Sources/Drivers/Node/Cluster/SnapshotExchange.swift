@@ -269,7 +269,8 @@ final class SnapshotExchange: SnapshotInstalling {
         guard let source = files[group] else {
             throw NodeFailure("Expected a group of this node, but got group \(group)")
         }
-        return try source.folder.open(installed.generation, mayCreate: false, options: GroupStarter.stateOptions)
+        let options = GroupStarter.stateOptions(groups: groups.placement.visibleCount)
+        return try source.folder.open(installed.generation, mayCreate: false, options: options)
     }
 
     func finish(_ installed: InstalledSnapshot, group: GroupID) throws {

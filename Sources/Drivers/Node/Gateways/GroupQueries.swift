@@ -74,7 +74,7 @@ struct GroupQueries: Sendable {
         if consistency == .linearizable {
             try await passReadBarrier(.saved)
         } else {
-            runner.wasSavedRead.store(true, ordering: .relaxed)
+            runner.noteSavedRead()
         }
         return try await read(body)
     }

@@ -74,7 +74,10 @@ package struct NodeAdministration: ClusterAdministration {
         guard clock.move(to: WallTime(time)) else {
             return .impossible(reason: "time never goes back, and it is \(clock.now.rawValue) already")
         }
-        for runner in groups.all { runner.mailbox.wake() }
+        for runner in groups.all {
+            runner.mailbox.wake()
+            runner.history?.wake()
+        }
         return .done
     }
 

@@ -7,6 +7,9 @@ import StateStore
 package struct NodeQueries: QueryGateway {
     let placed: PlacedQueries
 
+    /// How many groups one query asks at the same time.
+    private static let groupsAtOnce = 64
+
     private var groups: [GroupRunner] { placed.base.groups.instances }
 
     package func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
@@ -69,15 +72,18 @@ package struct NodeQueries: QueryGateway {
         groups.first { $0.group == key.group } ?? groups[0]
     }
 
-    /// Asks all groups at once. The answers are in the order of the groups.
+    /// Asks all groups, many at once. The answers are in the order of the groups.
     ///
     /// - Throws: what the first throws that cannot answer: without it something would be missing.
     private func ask<Value: Sendable>(
         _ query: @escaping @Sendable (GroupRunner) async throws -> Value
     ) async throws -> [Value] {
         try await withThrowingTaskGroup(of: (Int, Value).self) { tasks in
-            for (place, group) in groups.enumerated() { tasks.addTask { (place, try await query(group)) } }
             var answers: [(place: Int, value: Value)] = []
+            for (place, group) in groups.enumerated() {
+                if place >= Self.groupsAtOnce, let answer = try await tasks.next() { answers.append(answer) }
+                tasks.addTask { (place, try await query(group)) }
+            }
             for try await answer in tasks { answers.append(answer) }
             return answers.sorted { $0.place < $1.place }.map(\.value)
         }

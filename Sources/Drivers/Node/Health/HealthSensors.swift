@@ -167,7 +167,8 @@ final class HealthSensors: Sendable {
         var inWork: Set<String> = []
         let now = GroupTime(by: base.clock.now)
         func age(_ time: GroupTime) -> Int64 { now.rawValue / 1_000 - time.rawValue / 1_000 }
-        for (group, source) in files.all where groups.contains(group) {
+        let led = Set(groups)
+        for (group, source) in files.all where led.contains(group) {
             let file = source.folder.file(of: source.generation)
             let work = try WaitingWork(in: file, now: now) { [signal] in !signal.isStopping }
             backlog.openIncidents += work.openIncidents

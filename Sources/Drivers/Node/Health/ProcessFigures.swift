@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 
 /// What the kernel says of this process. Reads no disk.
@@ -16,6 +17,7 @@ enum ProcessFigures {
     }
 
     static var processorSeconds: Double { Double(clock()) / 1_000_000 }
+    static var processorCount: Int { ProcessInfo.processInfo.activeProcessorCount }
     static var fileLimit: Int { sysconf(Int32(_SC_OPEN_MAX)) }
 
     static var openFiles: Int? {

@@ -16,9 +16,13 @@ actor PlacementWatch {
         case members(GroupID)
         case count
         case table
+
+        var isForReplica: Bool { if case .replica = self { true } else { false } }
     }
 
     private static let interval = Duration.milliseconds(200)
+    /// Each that is started or released takes a thread meanwhile.
+    private static let replicasAtOnce = 32
     private static let patience = Duration.seconds(3)
     /// Milliseconds for which a replica stays after its group can do without it: queries in it end, and the other
     /// members save that it is gone.
@@ -38,7 +42,8 @@ actor PlacementWatch {
     func run() async {
         while !isStopped {
             if base.groups.placement.isInUse { look() }
-            try? await Task.sleep(for: Self.interval)
+            // A look takes the longer the more groups there are.
+            try? await Task.sleep(for: base.groups.areMany ? Self.interval * 5 : Self.interval)
         }
     }
 
@@ -50,6 +55,7 @@ actor PlacementWatch {
 
     private func begin(_ job: Job, _ body: @escaping @Sendable () async throws -> Void) {
         guard jobs[job] == nil else { return }
+        if job.isForReplica, jobs.keys.count(where: \.isForReplica) >= Self.replicasAtOnce { return }
         jobs[job] = Task {
             do {
                 try await body()

@@ -78,6 +78,7 @@ final class ReplicaKeeper: Sendable {
     }
 
     private func start(_ runner: GroupRunner) throws {
+        try GroupStarter.checkFileLimit(groups: base.groups.hosted.count + 1)
         let opened = try starter.open(runner.group, hasHistory: true)
         files.change(to: opened.source, group: runner.group)
         runner.mailbox.open()

@@ -15,6 +15,8 @@ final class ReportExchange: Sendable {
     private let clock: NodeClock
     /// Held while a report is made and sent, so that reports leave in their order.
     private let nextReport = Mutex(WallTime.min)
+    /// Whether groups that do not exist yet are known to be elsewhere, which they stay until they do.
+    private let areAllSeen = Atomic<Bool>(false)
 
     init(groups: NodeGroups, link: ClusterLink, clock: NodeClock) {
         self.groups = groups
@@ -24,6 +26,12 @@ final class ReportExchange: Sendable {
 
     func tick() {
         if clock.now >= nextReport.withLock({ $0 }) { report() }
+    }
+
+    /// A leader or the members of a group have changed. With many groups that happens to hundreds at once, and each
+    /// report names all: then they share the next tick's.
+    func hurry() {
+        if groups.areMany { nextReport.withLock { $0 = .min } } else { report() }
     }
 
     func report() {
@@ -74,7 +82,9 @@ final class ReportExchange: Sendable {
         let (table, node) = (groups.placement.table, link.node)
         groups.placement.directory.withLock { directory in
             change(&directory)
-            for runner in groups.possible.dropFirst() {
+            let existing = max(table?.rows.count ?? 0, groups.placement.visibleCount, groups.threads.highestGroup)
+            let count = areAllSeen.exchange(true, ordering: .relaxed) ? existing : groups.possible.count
+            for runner in groups.possible.dropFirst().prefix(count) {
                 let (isLeader, voters) = runner.view.withLock { ($0.isLeader, $0.membership.configuration.voters) }
                 let members = directory[runner.group]?.members
                 // A replica that is still coming, or about to go, may be far behind and never hear of a leader.

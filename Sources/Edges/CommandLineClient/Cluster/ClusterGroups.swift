@@ -40,7 +40,7 @@ struct ClusterGroupsCommand: ParsableCommand {
                 """
         )
 
-        @Option(help: ArgumentHelp("How many groups there are to be in all, at most 32.", valueName: "number"))
+        @Option(help: ArgumentHelp("How many groups there are to be in all, at most 1024.", valueName: "number"))
         var total: Int
         @OptionGroup var waiting: PlacementWaiting
         @OptionGroup var common: CommonOptions

@@ -74,6 +74,12 @@ package final class HistoryArchiver {
     /// Whether there is no history yet.
     package var isNew: Bool { self.folder.partitions.isEmpty }
 
+    /// When `dropExpired` has something to do next; nil without a history.
+    package var nextExpiry: GroupTime? { self.folder.partitions.first.map { $0.end + self.retention } }
+
+    /// Gives up the connection and its memory; the next call that needs it opens another.
+    package func closeFiles() { self.current = nil }
+
     private func openNewest() throws {
         guard let newest = self.folder.partitions.last, self.damage == nil else { return }
         let current = try self.open(newest)

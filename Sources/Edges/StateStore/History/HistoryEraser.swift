@@ -67,6 +67,12 @@ package final class HistoryEraser {
         changed = [:]
     }
 
+    /// Whether `erase` has something to do even if the state stays as it is.
+    package var hasWorkLeft: Bool { page != nil || !changed.isEmpty }
+
+    /// Gives up the connection to the state; the next call opens another.
+    package func closeFiles() { reader = nil }
+
     /// Carries out the next deletions, durably.
     ///
     /// - Returns: how many are done with.

@@ -1,0 +1,131 @@
+import Identifiers
+import RaftCore
+import RaftLog
+import ReplicaCore
+
+/// The work of one thread for its groups. A round steps all that have something to do, sends their messages together,
+/// and then makes their log work durable with one sync.
+final class GroupRounds {
+    /// What is left to the thread after a round.
+    struct Outcome {
+        /// Groups that are not here any more: their steps are to be finished by other threads.
+        var slow: [GroupLoop] = []
+        /// Whether nothing is to be done, but a client is likely to send its next command at once.
+        var expectsCommand = false
+    }
+
+    /// Steps of one group in a round: enough to apply, answer and execute, and to get to its write.
+    private static let stepLimit = 4
+    /// In a long round, what has been gathered for so many milliseconds leaves.
+    private static let gatherMilliseconds: Int64 = 10
+
+    private let log: any DurableLog
+    private let clock: NodeClock
+    private let transmit: ([RaftMessage]) -> Void
+    private var loops: [GroupID: GroupLoop] = [:]
+    private var schedule = GroupSchedule()
+    /// Whether the round has several groups; the messages of a single one have nothing to wait for.
+    private var isShared = false
+    private var messages: [RaftMessage] = []
+    private var writes: [(loop: GroupLoop, write: LogWrite)] = []
+    private var outcome = Outcome()
+
+    init(log: any DurableLog, clock: NodeClock, send: @escaping ([RaftMessage]) -> Void) {
+        self.log = log
+        self.clock = clock
+        transmit = send
+    }
+
+    /// When the next round is due by itself.
+    var wakeTime: WallTime { schedule.wakeTime }
+
+    func has(_ group: GroupID) -> Bool { loops[group] != nil }
+    func wake(_ group: GroupID) { schedule.wake(group) }
+
+    func add(_ loop: GroupLoop) {
+        loops[loop.group] = loop
+        schedule.wake(loop.group)
+    }
+
+    func remove(_ group: GroupID) {
+        loops[group] = nil
+        schedule.remove(group)
+    }
+
+    /// Does one round.
+    func run() -> Outcome {
+        var begin = clock.now
+        let due = schedule.takeDue(now: begin)
+        isShared = due.count > 1
+        for group in due {
+            guard let loop = loops[group] else { continue }
+            follow(advance(loop), of: loop)
+            guard isShared, clock.now - begin >= Self.gatherMilliseconds else { continue }
+            flush()
+            begin = clock.now
+        }
+        flush()
+        if schedule.hasReady { outcome.expectsCommand = false }
+        defer { outcome = Outcome() }
+        return outcome
+    }
+
+    private func advance(_ loop: GroupLoop) -> GroupLoop.Progress {
+        for _ in 0..<Self.stepLimit {
+            let progress = loop.step(send: send)
+            guard case .goesOn = progress else { return progress }
+        }
+        return .goesOn
+    }
+
+    private func follow(_ progress: GroupLoop.Progress, of loop: GroupLoop) {
+        switch progress {
+        case .goesOn: schedule.wake(loop.group)
+        case .rests(let time, let expectsCommand):
+            schedule.rest(loop.group, until: time)
+            if expectsCommand { outcome.expectsCommand = true }
+        case .writes(let write): writes.append((loop, write))
+        case .takesLong:
+            remove(loop.group)
+            outcome.slow.append(loop)
+        case .failed: break
+        }
+    }
+
+    private func send(_ more: [RaftMessage]) {
+        if isShared { messages += more } else { transmit(more) }
+    }
+
+    /// Messages leave first: followers write a leader's entries while it does.
+    private func flush() {
+        while true {
+            if !messages.isEmpty { transmit(exchange(&messages, with: [])) }
+            guard !writes.isEmpty else { return }
+            let written = exchange(&writes, with: [])
+            let failures = Self.append(written.map { $0.write }) { try log.append($0) }
+            for (part, failure) in zip(written, failures) {
+                follow(part.loop.wrote(failure: failure, send: send), of: part.loop)
+            }
+        }
+    }
+
+    /// Appends all writes at once. If that fails nothing of it is kept, and each is tried alone: one that is refused,
+    /// or too large for the space that is left, must not fail the others.
+    ///
+    /// - Returns: for each write, why it has failed.
+    static func append(_ writes: [LogWrite], by perform: ([LogWrite]) throws -> Void) -> [(any Error)?] {
+        func attempt(_ writes: [LogWrite]) -> (any Error)? {
+            do {
+                try perform(writes)
+                return nil
+            } catch {
+                return error
+            }
+        }
+        let failure = attempt(writes)
+        guard failure != nil, writes.count > 1 else { return Array(repeating: failure, count: writes.count) }
+        var failures: [(any Error)?] = []
+        for write in writes { failures.append(attempt([write])) }
+        return failures
+    }
+}

@@ -1,0 +1,136 @@
+import Foundation
+import Glibc
+import Identifiers
+import RaftCore
+import RaftLog
+import Synchronization
+
+/// A thread that steps groups, and sleeps while none of them has anything to do. It runs while it has any.
+final class GroupThread: GroupWaker {
+    private typealias Departure = (group: GroupID, isDone: DispatchSemaphore)
+
+    /// What others have for the thread.
+    private struct News {
+        var woken: [GroupID] = []
+        /// New ones, and those that are back from something that took long.
+        var arriving: [GroupLoop] = []
+        var leaving: [Departure] = []
+
+        var isEmpty: Bool { woken.isEmpty && arriving.isEmpty && leaving.isEmpty }
+    }
+
+    private static let watchNanoseconds: Int64 = 100_000
+    private static let longestSleep: Int64 = 60_000
+
+    private let name: String
+    private let clock: NodeClock
+    private let news = Mutex(News())
+    /// Groups that were added and have not left.
+    private let groupCount = Atomic<Int>(0)
+    /// Set with all news, so that a look for them needs no lock.
+    private let hasNews = Atomic<Bool>(false)
+    private let condition = NSCondition()
+
+    init(name: String, clock: NodeClock) {
+        self.name = name
+        self.clock = clock
+    }
+
+    /// Starts a thread with the stack that executing commands needs.
+    static func start(_ name: String, _ body: @escaping @Sendable () -> Void) {
+        let thread = Thread {
+            Thread.current.name = name
+            body()
+        }
+        thread.stackSize = 8 << 20
+        thread.start()
+    }
+
+    func add(_ loop: GroupLoop, log: any DurableLog, send: @escaping @Sendable ([RaftMessage]) -> Void) {
+        let isFirst = groupCount.add(1, ordering: .sequentiallyConsistent).oldValue == 0
+        loop.mailbox.attach(self)
+        tell { $0.arriving.append(loop) }
+        guard isFirst else { return }
+        Self.start(name) { [self] in run(GroupRounds(log: log, clock: clock, send: send)) }
+    }
+
+    /// Waits until the group is between two steps, and is stepped no more.
+    func remove(_ group: GroupID) {
+        let isDone = DispatchSemaphore(value: 0)
+        tell { $0.leaving.append((group, isDone)) }
+        isDone.wait()
+    }
+
+    func wake(_ groups: [GroupID]) { tell { $0.woken += groups } }
+
+    private func tell(_ change: (inout News) -> Void) {
+        condition.lock()
+        news.withLock { change(&$0) }
+        hasNews.store(true, ordering: .releasing)
+        condition.signal()
+        condition.unlock()
+    }
+
+    private func run(_ rounds: GroupRounds) {
+        var leaving: [Departure] = []
+        var crowdedUntil = ContinuousClock.now
+        while true {
+            leaving += takeNews(for: rounds)
+            // One that is at something that takes long leaves when it is back.
+            while let place = leaving.firstIndex(where: { rounds.has($0.group) }) {
+                let departure = leaving.remove(at: place)
+                rounds.remove(departure.group)
+                let isLast = groupCount.subtract(1, ordering: .sequentiallyConsistent).newValue == 0
+                departure.isDone.signal()
+                if isLast { return }
+            }
+            let outcome = rounds.run()
+            for loop in outcome.slow {
+                Self.start("group-aside") { [self] in
+                    loop.finishSlowStep()
+                    tell { $0.arriving.append(loop) }
+                }
+            }
+            if outcome.expectsCommand { watch(&crowdedUntil) }
+        }
+    }
+
+    /// Waits until there is something to do, and passes on what has come.
+    ///
+    /// - Returns: the groups that are to leave.
+    private func takeNews(for rounds: GroupRounds) -> [Departure] {
+        condition.lock()
+        let deadline = rounds.wakeTime
+        while news.withLock({ $0.isEmpty }) {
+            let now = clock.now
+            guard deadline > now else { break }
+            let wait = min(deadline - now, Self.longestSleep)
+            if !condition.wait(until: Date(timeIntervalSinceNow: Double(wait) / 1_000)) { break }
+        }
+        let taken = news.withLock { news -> News in
+            defer { news = News() }
+            return news
+        }
+        hasNews.store(false, ordering: .relaxed)
+        condition.unlock()
+        for loop in taken.arriving { rounds.add(loop) }
+        for group in taken.woken { rounds.wake(group) }
+        return taken.leaving
+    }
+
+    /// Looks out for news for a moment before the thread goes to sleep: a client that sends one command after the other
+    /// has its next one here sooner than a sleeping thread would wake up.
+    ///
+    /// - Parameter crowdedUntil: until when this does nothing.
+    private func watch(_ crowdedUntil: inout ContinuousClock.Instant) {
+        var now = ContinuousClock.now
+        guard now >= crowdedUntil else { return }
+        let end = now + .nanoseconds(Self.watchNanoseconds)
+        while !hasNews.load(ordering: .acquiring), now < end {
+            sched_yield()
+            now = .now
+        }
+        // A busy neighbour keeps the core for its whole time slice, whereas a sleeping thread is woken at once.
+        if now > end + .milliseconds(1) { crowdedUntil = now + .milliseconds(250) }
+    }
+}

@@ -1,0 +1,87 @@
+import Dispatch
+import Identifiers
+import RaftCore
+import RaftLog
+import ReplicaCore
+import Synchronization
+
+/// The threads that a node's groups share (decision 185): those that step them, those that save their states, and those
+/// that write their histories. None exists before it has something to do.
+final class GroupThreads: Sendable {
+    /// Where the ticks of all groups lie, so that their heartbeats leave together. It differs from node to node:
+    /// followers that tick at the same moment would split their votes more often.
+    let tickPhase = Int64.random(in: 0..<1_000)
+    private let threads: [GroupThread]
+    private let assignment: Mutex<ThreadAssignment>
+    private let savers: [DispatchQueue]
+    private let historians: [DispatchQueue]
+    private let highest = Atomic<Int>(0)
+
+    /// - Parameter count: how many threads step the groups of instances.
+    init(count: Int, clock: NodeClock) {
+        threads = (0...count).map { GroupThread(name: "group-\($0)", clock: clock) }
+        assignment = Mutex(ThreadAssignment(sharedThreads: count))
+        // These wait for the disk much of their time.
+        savers = (0...max(4, count)).map { DispatchQueue(label: "state-\($0)") }
+        historians = (0..<max(2, count)).map { DispatchQueue(label: "history-\($0)") }
+    }
+
+    /// No group with a greater number has ever run here.
+    var highestGroup: Int { highest.load(ordering: .relaxed) }
+
+    /// A replica of the group is about to be started.
+    func expect(_ group: GroupID) { highest.max(Int(group.rawValue), ordering: .relaxed) }
+
+    /// Does the saves and checkpoints of a group, one after the other. Group 0 waits for no other.
+    func saver(of group: GroupID) -> DispatchQueue {
+        savers[group.rawValue == 0 ? 0 : 1 + Int(group.rawValue) % (savers.count - 1)]
+    }
+
+    /// Writes the history of a group.
+    func historian(of group: GroupID) -> DispatchQueue { historians[Int(group.rawValue) % historians.count] }
+
+    /// Has a group stepped from now on. The log and the way to other nodes are the same for all.
+    func add(_ loop: GroupLoop, log: any DurableLog, send: @escaping @Sendable ([RaftMessage]) -> Void) {
+        threads[assignment.withLock { $0.assign(loop.group) }].add(loop, log: log, send: send)
+    }
+
+    /// Waits until no thread has the group any more.
+    func remove(_ group: GroupID) {
+        guard let number = assignment.withLock({ $0.release(group) }) else { return }
+        threads[number].remove(group)
+    }
+}
+
+/// Does what waits for the disk for many groups on a few threads at once, and waits for all of it. The first two go
+/// ahead by themselves: they make the folders that all share, and a node with one group of instances has no more.
+///
+/// - Returns: the values in the order of the items.
+/// - Throws: the failure of the first item that has failed. Nothing more is begun after one has.
+@discardableResult
+func mapGroups<Item: Sendable, Value: Sendable>(
+    _ items: [Item],
+    _ work: @escaping @Sendable (Item) throws -> Value
+) throws -> [Value] {
+    let first = try items.prefix(2).map(work)
+    let rest = Array(items.dropFirst(2))
+    let next = Atomic<Int>(0)
+    let unknown: [Result<Value, any Error>?] = Array(repeating: nil, count: rest.count)
+    let outcomes = Mutex(unknown)
+    let finished = DispatchSemaphore(value: 0)
+    let count = min(8, rest.count)
+    for _ in 0..<count {
+        startThread("groups-files") {
+            while true {
+                let place = next.add(1, ordering: .relaxed).oldValue
+                guard place < rest.count else { break }
+                let outcome = Result<Value, any Error> { try work(rest[place]) }
+                outcomes.withLock { $0[place] = outcome }
+                if case .failure = outcome { next.store(rest.count, ordering: .relaxed) }
+            }
+            finished.signal()
+        }
+    }
+    for _ in 0..<count { finished.wait() }
+    let done = outcomes.withLock { $0 }
+    return try first + done.compactMap { try $0?.get() }
+}
