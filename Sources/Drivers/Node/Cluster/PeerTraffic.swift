@@ -38,15 +38,17 @@ final class PeerTraffic: TransportHandler {
 
     func received(_ messages: [RaftMessage]) {
         let now = clock.now
+        var inputs: [(mailbox: GroupMailbox, input: ReplicaInput)] = []
         for message in messages {
             groups[message.group]?.signs.note(message, at: now)
             if case .snapshot = message.body {
                 // Its files come first; then the replica gets the message.
                 snapshots.offered(message)
-            } else {
-                groups[message.group]?.post(.received(message))
+            } else if let runner = groups[message.group] {
+                inputs.append((runner.mailbox, .received(message)))
             }
         }
+        GroupMailbox.post(inputs)
     }
 
     func handle(_ request: IncomingRequest) { requests.handle(request) }
