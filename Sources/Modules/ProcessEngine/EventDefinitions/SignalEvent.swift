@@ -1,5 +1,6 @@
 import BPMNModel
 import FEEL
+import Identifiers
 import Records
 
 /// Waits for a signal, starts instances by one, or broadcasts one to all who wait at that moment (camunda8.md,
