@@ -2,10 +2,21 @@ package import Identifiers
 
 /// Where the groups of instances are and where they go, as one node knows it.
 package struct PlacementView: Hashable, Sendable {
+    package enum GroupState: String, Hashable, Sendable {
+        /// It was just added, and takes no instances yet.
+        case creating
+        case serving
+        /// It gives up its slots and takes no new instances.
+        case draining
+        /// Its last instance has ended.
+        case retired
+    }
+
     package struct Group: Hashable, Sendable {
         package var group: GroupID
-        /// Whether it takes new instances; one that was just added does not yet.
-        package var isServing = true
+        package var state = GroupState.serving
+        /// How many slots it serves.
+        package var slots = 0
         package var leader: NodeID?
         package var voters: [NodeID] = []
         package var learners: [NodeID] = []
@@ -42,6 +53,20 @@ package struct PlacementView: Hashable, Sendable {
         }
     }
 
+    package struct SlotMove: Hashable, Sendable {
+        package var slots: Range<Int>
+        package var from: GroupID
+        package var to: GroupID
+        package var isUnderWay: Bool
+
+        package init(_ slots: Range<Int>, from: GroupID, to: GroupID, isUnderWay: Bool) {
+            self.slots = slots
+            self.from = from
+            self.to = to
+            self.isUnderWay = isUnderWay
+        }
+    }
+
     /// Of the placement table; 0 where there is none.
     package var version: Int64 = 0
     package var replicationFactor = 1
@@ -52,13 +77,19 @@ package struct PlacementView: Hashable, Sendable {
     package var nodes: [Node] = []
     /// Those under way, then those to come.
     package var moves: [Move] = []
+    /// The one under way, then the first of those to come.
+    package var slotMoves: [SlotMove] = []
+    /// 0 when the groups have even shares.
+    package var slotsToMove = 0
     /// What an operator has to see to, in words.
     package var obstacles: [String] = []
 
     package init() {}
 
     /// Whether everything is where it should be.
-    package var isSettled: Bool { moves.isEmpty && obstacles.isEmpty && groups.allSatisfy(\.isServing) }
+    package var isSettled: Bool {
+        moves.isEmpty && slotsToMove == 0 && obstacles.isEmpty && groups.allSatisfy { $0.state != .creating }
+    }
 }
 
 /// What an operator wants of the placement. Asking for the same again changes nothing.
@@ -67,6 +98,8 @@ package enum PlacementChange: Hashable, Sendable {
     case grow(total: Int)
     case move(GroupID, from: NodeID, to: NodeID)
     case drain(NodeID, isOn: Bool)
+    /// The group gives up its slots, and retires when its last instance has ended.
+    case drainGroup(GroupID)
     /// Unpins all groups; nil leaves a setting as it is.
     case balance(replicationFactor: Int?, replaceAfterMilliseconds: Int64?)
     case pause(isOn: Bool)

@@ -316,7 +316,10 @@ final class GroupLoop {
         guard replica.appliedIndex != placementIndex, !replica.hasOpenBatch, replica.damage == nil else { return }
         placementIndex = replica.appliedIndex
         do {
-            if let layout = try files.state.clusterLayout() { try connections.placement.adopt(layout) }
+            guard let layout = try files.state.clusterLayout() else { return }
+            // First, so that no table is seen with slots that are older than it.
+            if let slots = try files.state.slotTable()?.slots { connections.placement.adopt(slots: slots) }
+            try connections.placement.adopt(layout)
         } catch {
             logger.error("the placement table cannot be read", metadata: ["error": "\(error)"])
             if (error as? any StorageFailure)?.isDamage ?? false { runner.post(.damageFound("\(error)")) }

@@ -109,12 +109,14 @@ extension ViewTable {
     ]
 
     /// What waits for a message in an instance, and the start events that do. The casts give both halves the same
-    /// column types, without which SQLite would not use their indexes.
+    /// column types, without which SQLite would not use their indexes. Every group has the start events; the first
+    /// shows them.
     private static let messageSubscriptions = """
         (SELECT messageSubscriptionKey, messageName, correlationKey, processInstanceKey, elementInstanceKey, \
         elementId, processDefinitionId, tenantId, CAST(NULL AS INTEGER) AS startedKey FROM message_subscription \
         UNION ALL SELECT startSubscriptionKey, messageName, CAST(NULL AS TEXT), CAST(NULL AS INTEGER), \
-        CAST(NULL AS INTEGER), elementId, processDefinitionId, tenantId, processDefinitionKey FROM start_subscription)
+        CAST(NULL AS INTEGER), elementId, processDefinitionId, tenantId, processDefinitionKey FROM start_subscription \
+        WHERE startSubscriptionKey >> 51 < 2)
         """
 
     /// SQL of a column of the definition that a message subscription belongs to.

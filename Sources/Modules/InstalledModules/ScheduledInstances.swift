@@ -35,6 +35,10 @@ struct ScheduledInstances: RunEngine {
         _ = try Command.cancelInstance(instance).content.execute(in: transaction, as: Self.request)
     }
 
+    func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws {
+        try Engine.watchMessages(named: name, tenantID: tenantID, in: transaction)
+    }
+
     private func state(of instance: Key, in transaction: Transaction) throws -> RunState {
         switch try transaction.state.processInstance(instance)?.state {
         case .active: .running

@@ -12,6 +12,9 @@ package protocol RunEngine: Sendable {
 
     /// Begins to end an instance. Its end is told like any other, perhaps before this returns.
     func cancel(_ instance: Key, in transaction: Transaction) throws
+
+    /// From now on schedules are to hear of messages with this name, whichever group they are published in.
+    func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws
 }
 
 /// The instance that a run needs.

@@ -1,6 +1,6 @@
 package import Identifiers
 import RaftCore
-import StateMachine
+package import StateMachine
 
 /// The placement table beside what is known of nodes and groups. From these two follows what the leader of group 0
 /// writes into the table next, what operators are shown, and which replicas a node needs.
@@ -29,8 +29,12 @@ package struct PlacementSurvey: Sendable {
     package var directory: GroupDirectory
     /// Of the nodes that have one. The replicas of a group are spread over them.
     package var sites: [NodeID: String] = [:]
+    /// Where group 0 knows the slots to be.
+    package var slots: SlotTable
 
-    package init(_ table: PlacementTable, members: [NodeID], directory: GroupDirectory) {
+    /// - Parameter slots: nil while none has moved.
+    package init(_ table: PlacementTable, members: [NodeID], directory: GroupDirectory, slots: SlotTable? = nil) {
+        self.slots = slots ?? SlotTable(founded: table.counts.founded)
         self.table = table
         self.members = members
         self.directory = directory

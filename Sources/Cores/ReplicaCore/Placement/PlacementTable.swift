@@ -22,7 +22,7 @@ package struct PlacementTable: Hashable, Sendable {
     package static let replicationFactors = [3, 5]
     /// From a second to thirty days, in milliseconds.
     package static let replacementDelays: ClosedRange<Int64> = 1_000...2_592_000_000
-    private static let format: UInt8 = 1
+    private static let format: UInt8 = 2
 
     /// 0 for one that was never stored.
     package var version: Int64 = 0
@@ -38,6 +38,12 @@ package struct PlacementTable: Hashable, Sendable {
     package var draining: Set<NodeID> = []
     /// Nodes that are being removed: they give up their replicas even if nobody can take them.
     package var leaving: Set<NodeID> = []
+    /// Groups that get no new instances and give up their slots.
+    package var drainedGroups: Set<GroupID> = []
+    /// Those of them whose last instance has ended.
+    package var retiredGroups: Set<GroupID> = []
+    /// The last move of slots that was begun. Whether it is over, the slot table says.
+    package var slotMove: SlotMove?
 
     /// The table of a cluster whose groups are where it was founded.
     package init(voters: [[NodeID]]) {
@@ -107,6 +113,9 @@ package struct PlacementTable: Hashable, Sendable {
             writer.write(nodes: row.founders)
             writer.write(row.isPinned)
         }
+        writer.write(list: drainedGroups.sorted())
+        writer.write(list: retiredGroups.sorted())
+        writer.write(slotMove) { $1.write(to: &$0) }
         return writer.bytes
     }
 
@@ -129,7 +138,12 @@ package struct PlacementTable: Hashable, Sendable {
             row.isPinned = try reader.bool()
             return row
         }
+        drainedGroups = Set(try reader.list { try $0.group() })
+        retiredGroups = Set(try reader.list { try $0.group() })
+        slotMove = try reader.optional { try SlotMove(from: &$0) }
+        let drainable = Set(GroupCounts.groups(counts.total).dropFirst())
         guard reader.isAtEnd, Self.replicationFactors.contains(replicationFactor),
+            drainedGroups.isSubset(of: drainable), retiredGroups.isSubset(of: drainedGroups),
             Self.replacementDelays.contains(replaceAfter), rows.allSatisfy({ !$0.voters.isEmpty })
         else { throw DecodingFailure("Expected a placement of \(counts.total) groups, but got other bytes") }
     }

@@ -15,6 +15,9 @@ package struct GroupRouter: Sendable {
     /// Those with instances, in the order of their numbers.
     private var groups: [GroupID]
     private var counts: GroupCounts
+    private var slots: SlotTable
+    /// Those that take no new instances.
+    private var drained: Set<GroupID> = []
     /// How much each has to do for this node.
     private var open: [Int]
     /// With whom the next search for a group begins.
@@ -26,14 +29,24 @@ package struct GroupRouter: Sendable {
         self.groups = groups
         self.open = groups.map { _ in 0 }
         self.counts = GroupCounts(founded: groups.count)
+        self.slots = SlotTable(founded: groups.count)
     }
 
     /// Goes by other counts from now on; groups never become fewer.
     package mutating func follow(_ counts: GroupCounts) {
+        if counts.founded != self.counts.founded { slots = SlotTable(founded: counts.founded) }
         self.counts = counts
         guard counts.visible > groups.count else { return }
         open += repeatElement(0, count: counts.visible - groups.count)
         groups = GroupCounts.groups(counts.visible)
+    }
+
+    /// Goes by what group 0 knows of slots and drained groups.
+    ///
+    /// - Parameter slots: nil while nothing is known but the founding.
+    package mutating func follow(_ slots: SlotTable?, drained: Set<GroupID>) {
+        if let slots { self.slots = slots }
+        self.drained = drained
     }
 
     /// - Parameters:
@@ -43,9 +56,10 @@ package struct GroupRouter: Sendable {
         switch command.content.place {
         case .group(let group): return .to(group)
         case .keeper(let subject): return .to(keeper(of: subject))
+        case .slot(let slot): return .to(slots.run(of: slot).group)
         case .anywhere:
             guard groups.count > 1 else { return .to(groups[0]) }
-            if let key { return .to(counts.firstHome(ofKey: key)) }
+            if let key { return .to(slots.run(of: Slot(of: key, tenantID: command.tenantID)).group) }
             return .spread(leastBusy(hasLeader))
         case .inTurn:
             if let key { return .to(counts.firstHome(ofKey: key)) }
@@ -70,7 +84,7 @@ package struct GroupRouter: Sendable {
         var first: Int?
         for offset in groups.indices {
             let index = (turn + offset) % groups.count
-            guard index < counts.serving else { continue }
+            guard index < counts.serving, !drained.contains(groups[index]) else { continue }
             if first.map({ open[index] < open[$0] }) ?? true { first = index }
             guard best.map({ open[index] < open[$0] }) ?? true, hasLeader(groups[index]) else { continue }
             best = index

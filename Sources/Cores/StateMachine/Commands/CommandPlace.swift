@@ -6,6 +6,8 @@ package enum CommandPlace: Hashable, Sendable {
     case group(GroupID)
     /// The one that keeps what has this key.
     case keeper(of: Key)
+    /// The one that serves this slot.
+    case slot(Slot)
     /// Whichever has the least to do: it makes something new.
     case anywhere
     /// One after the other, until one has something to hand out.

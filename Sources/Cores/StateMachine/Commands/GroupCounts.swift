@@ -33,7 +33,7 @@ package struct GroupCounts: Hashable, Sendable {
     /// The groups from 1 to `count`.
     package static func groups(_ count: Int) -> [GroupID] { (0..<count).map { GroupID(UInt32($0 + 1)) } }
 
-    // MARK: Idempotency keys
+    // MARK: Idempotency keys of activations
 
     /// The group that is asked first for a request with this idempotency key. It never changes.
     package func firstHome(ofKey key: String) -> GroupID {

@@ -166,6 +166,8 @@ final class RestoredGroup {
         (table.counts, table.replicationFactor, table.replaceAfter) = (
             old.counts, old.replicationFactor, old.replaceAfter
         )
+        (table.drainedGroups, table.retiredGroups) = (old.drainedGroups, old.retiredGroups)
+        table.slotMove = old.slotMove
         layout.content = table.content
         try state.rows(ClusterLayoutRecord.self).put(layout)
     }

@@ -13,11 +13,13 @@ extension NodeAdministration {
         var view = PlacementView()
         let survey = link == nil ? nil : groups.survey
         let count = max(survey?.table.rows.count ?? 0, groups.placement.visibleCount)
+        let shares = (survey?.slots ?? SlotTable(founded: groups.placement.counts?.founded ?? count)).shares
         view.groups = groups.possible[1...count].map { runner in
             let members = survey?.directory[runner.group]?.members ?? runner.sight.members
             var group = PlacementView.Group(runner.group)
             (group.leader, group.voters, group.learners) = (runner.sight.leader, members.allVoters, members.learners)
-            group.isServing = runner.group.rawValue <= survey?.table.counts.serving ?? count
+            group.state = survey.map { Self.state(ofGroup: runner.group, $0.table) } ?? .serving
+            group.slots = shares[runner.group] ?? 0
             group.isPinned = survey?.table[runner.group]?.isPinned ?? false
             return group
         }
@@ -39,8 +41,28 @@ extension NodeAdministration {
         }
         view.moves += survey.plannedMoves.map { .init($0.group, from: $0.from, to: $0.to, isUnderWay: false) }
         view.obstacles = survey.obstacles
+        Self.showSlots(of: survey, in: &view)
         if groups.leader(of: .cluster) == nil { view.obstacles.insert("group 0 has no leader: no move begins", at: 0) }
         return view
+    }
+
+    private static func showSlots(of survey: PlacementSurvey, in view: inout PlacementView) {
+        func shown(_ move: SlotMove, isUnderWay: Bool) -> PlacementView.SlotMove {
+            PlacementView.SlotMove(move.run.slots, from: move.run.group, to: move.target, isUnderWay: isUnderWay)
+        }
+        let planned = survey.plannedSlotMoves
+        if let move = survey.slotMoveUnderWay { view.slotMoves = [shown(move, isUnderWay: true)] }
+        view.slotMoves += planned.map { shown($0, isUnderWay: false) }
+        view.slotsToMove = survey.slotsToMove
+        if survey.table.isPaused, !planned.isEmpty {
+            view.obstacles.append("slots wait while moves are paused; see 'thalweg cluster resume-moves'")
+        }
+    }
+
+    private static func state(ofGroup group: GroupID, _ table: PlacementTable) -> PlacementView.GroupState {
+        if table.retiredGroups.contains(group) { return .retired }
+        if table.drainedGroups.contains(group) { return .draining }
+        return Int(group.rawValue) <= table.counts.serving ? .serving : .creating
     }
 
     private static func state(of node: NodeID, _ survey: PlacementSurvey) -> String {
@@ -66,6 +88,7 @@ extension NodeAdministration {
                 return survey.table.counts.total == total
             case .move(let group, let old, let new): try survey.move(group, from: old, to: new)
             case .drain(let node, let isOn): try survey.drain(node, isOn: isOn)
+            case .drainGroup(let group): try survey.drain(group: group)
             case .balance(let factor, let delay): try survey.balance(replicationFactor: factor, replaceAfter: delay)
             case .pause(let isOn): survey.table.isPaused = isOn
             }

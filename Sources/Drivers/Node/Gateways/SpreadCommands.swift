@@ -21,6 +21,7 @@ final class SpreadCommands: Sendable {
         }
         let route = router.withLock { [groups] router in
             router.follow(counts)
+            router.follow(groups.placement.slots, drained: groups.placement.drainedGroups)
             return router.route(command, key: options.idempotencyKey) { groups.leader(of: $0) != nil }
         }
         switch route {
@@ -36,28 +37,47 @@ final class SpreadCommands: Sendable {
     /// Every command comes this way, so it gets no frame of its own.
     @inline(__always)
     func ask(_ group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
+        let outcome = await askOnce(group, command, options)
+        guard groups.placement.visibleCount > 1, let next = outcome.answer?.as(Answer.Redirection.self)?.group else {
+            return outcome
+        }
+        return await follow(to: next, command, options)
+    }
+
+    @inline(__always)
+    private func askOnce(_ group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
         guard group.rawValue <= groups.placement.visibleCount, let runner = groups[group] else {
             return .refused(reason: "this node has no group \(group)")
         }
-        let outcome = await runner.requests.ask(
+        return await runner.requests.ask(
             .command(command),
             key: options.idempotencyKey,
             waits: options.longPolling,
             timeout: options.timeout
         )
-        guard options.idempotencyKey != nil, let next = outcome.answer?.as(Answer.Redirection.self)?.group else {
-            return outcome
-        }
-        return await follow(from: group, to: next, command, options)
     }
 
-    /// A group has handed the request's idempotency key on.
+    /// A group has named another one for the request. While a slot changes hands, each of two groups names the other:
+    /// then the request waits a moment.
     @inline(never)
-    private func follow(from group: GroupID, to next: GroupID, _ command: Command, _ options: RequestOptions) async
-        -> RequestOutcome
-    {
-        guard next > group else { return .failed(reason: "group \(group) sent a request back to group \(next)") }
-        return await ask(next, command, options)
+    private func follow(to first: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
+        let deadline = ContinuousClock.now + options.timeout
+        var (group, rest) = (first, options)
+        var asked: Set<GroupID> = []
+        var pause = Duration.milliseconds(2)
+        while rest.timeout > .zero, !Task.isCancelled {
+            asked.insert(group)
+            let outcome = await askOnce(group, command, rest)
+            guard let next = outcome.answer?.as(Answer.Redirection.self)?.group else { return outcome }
+            if asked.contains(next) {
+                try? await Task.sleep(for: pause)
+                pause = min(pause * 2, .milliseconds(50))
+                asked = []
+            }
+            group = next
+            rest.timeout = ContinuousClock.now.duration(to: deadline)
+        }
+        return .refused(reason: "the slot of this request is on its way to another group; see 'thalweg cluster plan'")
     }
 
     // MARK: What is handed out

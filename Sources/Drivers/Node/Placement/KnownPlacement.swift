@@ -10,6 +10,7 @@ final class KnownPlacement: Sendable {
     let keptCount: Atomic<Int>
     private let visible: Atomic<Int>
     private let stored = Mutex<PlacementTable?>(nil)
+    private let storedSlots = Mutex<SlotTable?>(nil)
     private let founded: Int?
 
     /// - Parameters:
@@ -23,6 +24,9 @@ final class KnownPlacement: Sendable {
 
     /// As this node's replica of group 0 has it.
     var table: PlacementTable? { stored.withLock { $0 } }
+    /// The same for the slots; nil before that replica has been read, and with one group of instances.
+    var slots: SlotTable? { storedSlots.withLock { $0 } }
+    var drainedGroups: Set<GroupID> { stored.withLock { $0?.drainedGroups ?? [] } }
     /// How many groups may have instances.
     var visibleCount: Int { visible.load(ordering: .relaxed) }
     /// False for a cluster with one group of instances, which is on every member.
@@ -39,6 +43,8 @@ final class KnownPlacement: Sendable {
     }
 
     func see(groups count: Int) { visible.max(count, ordering: .relaxed) }
+
+    func adopt(slots: SlotTable) { storedSlots.withLock { $0 = slots } }
 
     /// Takes what group 0 has committed.
     func adopt(_ layout: ClusterLayoutRecord) throws {

@@ -13,7 +13,8 @@ extension NodeGroups {
     var survey: PlacementSurvey? {
         guard let table = placement.table else { return nil }
         let directory = placement.directory.withLock { $0 }
-        var survey = PlacementSurvey(table, members: membership.configuration.allMembers, directory: directory)
+        let members = membership.configuration.allMembers
+        var survey = PlacementSurvey(table, members: members, directory: directory, slots: placement.slots)
         survey.sites = sites?.labels.compactMapValues(\.site) ?? [:]
         return survey
     }

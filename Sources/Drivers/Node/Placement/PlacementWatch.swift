@@ -16,6 +16,8 @@ actor PlacementWatch {
         case members(GroupID)
         case count
         case table
+        case slots
+        case retirement(GroupID)
     }
 
     private static let interval = Duration.milliseconds(200)
@@ -70,8 +72,11 @@ actor PlacementWatch {
         }
         let survey = groups.survey
         if groups.cluster.view.withLock({ $0.isReady }) {
-            let tables = survey.map { [$0.afterOpening(), $0.afterNextMove()] } ?? [groups.presentPlacement]
+            let tables =
+                survey.map { [$0.afterOpening(), $0.afterNextMove(), $0.afterNextSlotMove()] }
+                ?? [groups.presentPlacement]
             begin(.table) { [base] in await Self.store(firstOf: tables.compactMap { $0 }, after: survey?.table, base) }
+            if let survey { seeToSlots(survey) }
         }
         guard let survey, survey.isCurrent else { return }
         for runner in groups.possible.dropFirst().prefix(survey.table.rows.count) {
@@ -94,6 +99,29 @@ actor PlacementWatch {
             }
             return
         }
+    }
+
+    /// Groups are asked again and again for what the table wants of them, and do it once.
+    private func seeToSlots(_ survey: PlacementSurvey) {
+        let groups = base.groups
+        if let move = survey.slotMoveUnderWay, let source = groups[move.run.group] {
+            begin(.slots) { _ = await source.requests.ask(.command(.moveSlots(move)), timeout: Self.patience) }
+        }
+        for group in survey.retiringGroups {
+            begin(.retirement(group)) { [base] in try await Self.retire(group, base) }
+        }
+    }
+
+    private static func retire(_ group: GroupID, _ base: NodeBase) async throws {
+        guard let runner = base.groups[group] else { return }
+        let outcome = await runner.requests.ask(.command(.retireGroup(group)), timeout: patience)
+        // Its instances may run for months.
+        guard outcome == .done, var table = base.groups.placement.table else {
+            return try await Task.sleep(for: patience)
+        }
+        guard table.retiredGroups.insert(group).inserted, await base.groups.store(table, timeout: patience) == .done
+        else { return }
+        base.logger.notice("retired a group", metadata: ["group": "\(group)"])
     }
 
     private func seeToReplica(_ runner: GroupRunner, _ survey: PlacementSurvey) {

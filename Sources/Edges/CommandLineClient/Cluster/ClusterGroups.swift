@@ -5,7 +5,7 @@ import JSON
 struct ClusterGroupsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "groups",
-        abstract: "List, add and move the groups that keep process instances.",
+        abstract: "List, add, move and drain the groups that keep process instances.",
         discussion: """
             With more than one group, each is on three nodes, and the cluster spreads them over all its members by \
             itself, one move at a time. Changes go on when the command that asked for them is interrupted.
@@ -32,9 +32,9 @@ struct ClusterGroupsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add groups to a running cluster.",
             discussion: """
-                New groups get all definitions, then their share of new instances; running instances stay where they \
-                are. All nodes must run. This cannot be undone, and a cluster with more than one group does not \
-                support unique business ids or a standby site yet.
+                New groups get all definitions, then their share of new instances and of the slots, with the messages \
+                in them; running instances stay where they are. All nodes must run. A cluster with more than one \
+                group does not support a standby site yet.
 
                 \(example("groups add --total 6"))
                 """
@@ -46,29 +46,54 @@ struct ClusterGroupsCommand: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await waiting.change("groups", ["total": .integer(total)], common) { $0.creating.isEmpty }
+            try await waiting.change("groups", ["total": .integer(total)], common) {
+                $0.creating.isEmpty && ($0.slotsToMove == 0 || $0.isPaused)
+            }
         }
     }
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Move all replicas off a node.",
+            abstract: "Empty a group and retire it, or move all replicas off a node.",
             discussion: """
-                For long maintenance; a restart needs none. The node stays a member, keeps its part in group 0 and \
-                goes on taking requests. It gets no replicas until --undo.
+                A group gets no new instances, and its slots move to the others. It is retired when its last instance \
+                has ended, and stays readable. This cannot be undone, and group 1 cannot be drained.
 
-                \(example("groups drain --node 4"))
+                With --node: for long maintenance; a restart needs none. The node stays a member, keeps its part in \
+                group 0 and goes on taking requests. It gets no replicas until --undo.
+
+                \(example("groups drain 3"))
                 """
         )
 
-        @Option(help: ArgumentHelp("The node's id.", valueName: "node"), transform: NodeArgument.argument)
-        var node: NodeArgument
+        @Argument(help: "The group's number.")
+        var group: Int?
+        @Option(
+            help: ArgumentHelp("A node's id, in place of a group.", valueName: "node"),
+            transform: NodeArgument.argument
+        )
+        var node: NodeArgument?
         @Flag(help: "Let the node have replicas again.")
         var undo = false
         @OptionGroup var waiting: PlacementWaiting
         @OptionGroup var common: CommonOptions
 
+        func validate() throws {
+            guard (group == nil) != (node == nil) else {
+                throw ValidationError("Expected either the number of a group or --node.")
+            }
+            guard group == nil || !undo else {
+                throw ValidationError("The draining of a group cannot be undone; add a group instead.")
+            }
+        }
+
         func run() async throws {
+            if let group {
+                try await waiting.change("drain-group", ["group": .integer(group)], common) {
+                    $0.retired.contains(String(group))
+                }
+            }
+            guard let node else { return }
             try await waiting.change("drain", ["nodeId": .integer(node.number), "isDraining": .bool(!undo)], common) {
                 undo ? $0.isSettled : $0.groups(on: node).isEmpty
             }
@@ -139,7 +164,7 @@ struct ClusterGroupsCommand: ParsableCommand {
 struct ClusterPlanCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
-        abstract: "Show which replicas are moving, which move next, and what is in the way.",
+        abstract: "Show which replicas and slots are moving, which move next, and what is in the way.",
         discussion: example("plan --wait 10m")
     )
 
@@ -160,7 +185,7 @@ struct ClusterPlanCommand: AsyncParsableCommand {
 struct ClusterPauseMovesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause-moves",
-        abstract: "Let no replica begin to move, not even off a node that is lost.",
+        abstract: "Let no replica or slot begin to move, not even off a node that is lost.",
         discussion: "A move that has begun goes on to its end.\n\n" + example("pause-moves")
     )
 
@@ -173,7 +198,7 @@ struct ClusterPauseMovesCommand: AsyncParsableCommand {
 struct ClusterResumeMovesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume-moves",
-        abstract: "Let replicas move again.",
+        abstract: "Let replicas and slots move again.",
         discussion: example("resume-moves")
     )
 

@@ -18,9 +18,16 @@ struct Placement: Sendable {
 
     var isSettled: Bool { document.member("isSettled")?.boolValue ?? false }
     /// The groups that do not serve yet.
-    var creating: [String] { list("groups").filter { $0.text("state") != "serving" }.map { $0.digits("group") } }
+    var creating: [String] { groups(in: "creating") }
+    var retired: [String] { groups(in: "retired") }
+    var isPaused: Bool { document.member("isPaused")?.boolValue ?? false }
+    var slotsToMove: Int { document.member("slotsToMove")?.integerValue ?? 0 }
     private var obstacles: [String] { list("obstacles").compactMap(\.stringValue).map { TerminalText.sanitized($0) } }
     private var underWay: [JSONValue] { list("moves").filter { $0.text("state") == "moving" } }
+
+    private func groups(in state: String) -> [String] {
+        list("groups").filter { $0.text("state") == state }.map { $0.digits("group") }
+    }
 
     func isMoving(_ group: Int) -> Bool { underWay.contains { $0.member("group")?.integerValue == group } }
 
@@ -36,7 +43,10 @@ struct Placement: Sendable {
         if let move = underWay.first { return "moving group \(move.digits("group")); \(rest)" }
         if let obstacle = obstacles.first { return obstacle }
         if let group = creating.first { return "creating group \(group)" }
-        return count > 0 ? rest : "every group is where it should be"
+        if slotsToMove > 0 { return "\(slotsToMove) \(slotsToMove == 1 ? "slot" : "slots") to move" }
+        if count > 0 { return rest }
+        if let group = groups(in: "draining").first { return "group \(group) waits for its instances to end" }
+        return "every group is where it should be"
     }
 
     var summary: [String] {
@@ -44,17 +54,18 @@ struct Placement: Sendable {
         if let delay = document.member("replaceAfterMilliseconds")?.int64Value {
             rules += "; an absent node is replaced after \(DurationArgument(milliseconds: delay))"
         }
-        if document.member("isPaused")?.boolValue == true { rules += "; paused" }
+        if isPaused { rules += "; paused" }
         return [progress] + obstacles.filter { $0 != progress } + [rules]
     }
 
     var groupTable: Table {
-        var table = Table([.number("GROUP"), .text("STATE"), .number("LEADER"), .key("VOTERS"), .key("LEARNERS")])
+        var table = Table([
+            .number("GROUP"), .text("STATE"), .number("SLOTS"), .number("LEADER"), .key("VOTERS"), .key("LEARNERS"),
+        ])
         for group in list("groups") {
             let state = group.text("state") + (group.member("isPinned")?.boolValue == true ? ", pinned" : "")
-            table.append(
-                [group.digits("group"), state] + ["leader", "voters", "learners"].map { Self.cell($0, of: group) }
-            )
+            let cells = ["slots", "leader", "voters", "learners"].map { Self.cell($0, of: group) }
+            table.append([group.digits("group"), state] + cells)
         }
         return table
     }
@@ -71,6 +82,14 @@ struct Placement: Sendable {
         var table = Table([.number("GROUP"), .key("FROM"), .key("TO"), .number("BEHIND"), .text("STATE")])
         for move in list("moves") {
             table.append(["group", "from", "to", "behind"].map { Self.cell($0, of: move) } + [move.text("state")])
+        }
+        return table
+    }
+
+    var slotMoveTable: Table {
+        var table = Table([.number("SLOTS"), .number("FROM GROUP"), .number("TO GROUP"), .text("STATE")])
+        for move in list("slotMoves") {
+            table.append(["slots", "from", "to"].map { move.digits($0) } + [move.text("state")])
         }
         return table
     }
@@ -100,7 +119,9 @@ extension Session {
     }
 
     func showGroups(_ placement: Placement) throws { try show(placement, [placement.groupTable, placement.nodeTable]) }
-    func showPlan(_ placement: Placement) throws { try show(placement, [placement.moveTable]) }
+    func showPlan(_ placement: Placement) throws {
+        try show(placement, [placement.moveTable, placement.slotMoveTable])
+    }
 
     private func show(_ placement: Placement, _ tables: [Table]) throws {
         try show(placement.document) {

@@ -181,7 +181,7 @@ extension Route {
                 "POST ~/cluster/members/{nodeId}/promote", "DELETE ~/cluster/members/{nodeId}",
                 "POST ~/cluster/transfer-leadership", "POST ~/cluster/placement/groups",
                 "POST ~/cluster/placement/move", "POST ~/cluster/placement/drain", "POST ~/cluster/placement/balance",
-                "POST ~/cluster/placement/pause",
+                "POST ~/cluster/placement/pause", "POST ~/cluster/placement/drain-group",
             ]
         ),
         (.cluster(Permission("BACKUP", "READ")), ["GET ~/backups"]),

@@ -90,16 +90,17 @@ extension RouteManual {
     ]
 
     private static let placement: Shape = [
-        "version replicationFactor": .integer, "isSettled isPaused": .boolean,
+        "version replicationFactor slotsToMove": .integer, "isSettled isPaused": .boolean,
         "replaceAfterMilliseconds": .integer.orNull, "obstacles": [.text],
         "groups": [
             [
-                "group": .integer, "state": .text, "leader": .integer.orNull, "voters learners": [.integer],
+                "group slots": .integer, "state": .text, "leader": .integer.orNull, "voters learners": [.integer],
                 "isPinned": .boolean,
             ]
         ],
         "nodes": [["nodeId replicas leads": .integer, "state": .text]],
         "moves": [["group": .integer, "from to": [.integer], "state": .text, "behind": .integer.orNull]],
+        "slotMoves": [["firstSlot slots from to": .integer, "state": .text]],
     ]
 
     private static let differentRow: Shape = [
@@ -155,6 +156,7 @@ extension RouteManual {
             "Move all replicas off a node, or stop that",
             takes: ["nodeId": .node, "isDraining?": .boolean]
         ),
+        "POST ~/cluster/placement/drain-group": .init("Empty a group and retire it", takes: ["group": groupNumber]),
         "POST ~/cluster/placement/balance": .init(
             "Spread the replicas evenly",
             takes: ["replicationFactor?": .integer(in: 3...5), "replaceAfterMilliseconds?": .integer(from: 0)]

@@ -21,6 +21,11 @@ enum PlacementRoutes {
             let body = try call.object(allowed: ["nodeId", "isDraining"])
             return try await change(.drain(node("nodeId", body), isOn: body.bool("isDraining") ?? true), call)
         },
+        Route(.POST, "/thalweg/v1/cluster/placement/drain-group") { call in
+            let body = try call.object(allowed: ["group"])
+            let group = GroupID(try body.requiredInteger("group", in: 1...UInt32(GroupCounts.limit)))
+            return try await change(.drainGroup(group), call)
+        },
         Route(.POST, "/thalweg/v1/cluster/placement/balance") { call in
             let body = try call.object(allowed: ["replicationFactor", "replaceAfterMilliseconds"], isRequired: false)
             let factor = try body.integer("replicationFactor", in: 3...5)
@@ -55,7 +60,8 @@ enum PlacementRoutes {
         writer.numberOrNull("replaceAfterMilliseconds", view.replaceAfterMilliseconds)
         writer.objects("groups", view.groups) { writer, group in
             writer.member("group", group.group.rawValue)
-            writer.member("state", group.isServing ? "serving" : "creating")
+            writer.member("state", group.state.rawValue)
+            writer.member("slots", group.slots)
             writer.numberOrNull("leader", group.leader?.rawValue)
             writer.nodes("voters", group.voters)
             writer.nodes("learners", group.learners)
@@ -73,6 +79,14 @@ enum PlacementRoutes {
             writer.nodes("to", move.to)
             writer.member("state", move.isUnderWay ? "moving" : "planned")
             writer.numberOrNull("behind", move.behind)
+        }
+        writer.member("slotsToMove", view.slotsToMove)
+        writer.objects("slotMoves", view.slotMoves) { writer, move in
+            writer.member("firstSlot", move.slots.lowerBound)
+            writer.member("slots", move.slots.count)
+            writer.member("from", move.from.rawValue)
+            writer.member("to", move.to.rawValue)
+            writer.member("state", move.isUnderWay ? "moving" : "planned")
         }
         writer.stringsMember("obstacles", view.obstacles)
         writer.endObject()

@@ -226,13 +226,7 @@ extension Execution {
         if !instance.tags.isEmpty, instance.parentInstanceKey == nil {
             try environment.observer?.instanceEnded(instance.key, tags: instance.tags, in: transaction)
         }
-        if let correlationKey = instance.startCorrelationKey {
-            try startNextBuffered(
-                processID: try process(instance.definitionKey).definition.processID,
-                tenantID: instance.tenantID,
-                correlationKey: correlationKey
-            )
-        }
+        try releaseLocks(of: instance)
     }
 
     func created(_ instance: InstanceContext, variables: VariableDocument?) -> Answer.InstanceCreated {

@@ -125,7 +125,9 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
         try visitor.list("runtimeInstructions", &lastElementIDs)
     }
 
-    package var place: CommandPlace { .anywhere }
+    /// That of its business id, whether ids are unique or not: that may change while the instance runs.
+    var slot: Slot? { businessID.map { Slot(of: $0, tenantID: tenantID) } }
+    package var place: CommandPlace { slot.map { .slot($0) } ?? .anywhere }
     package var lane: RequestLane { awaitedResult == nil ? .commands : .results }
     package var document: VariableDocument? { variables }
 
@@ -137,7 +139,7 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.redirection(of: request) ?? execution.process(self, request: request)
+        try execution.create(self, as: request)
     }
 
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {

@@ -35,8 +35,8 @@ extension Command.ChangeLayout: EngineCommand, FieldCoded {
 }
 
 extension Answer {
-    /// The request's idempotency key has gone to a group that was added later, and this group has no receipt for it.
-    /// Nothing was done; the gateway asks there. Clients never see it.
+    /// The request belongs to another group: its slot is there, or its idempotency key was handed on. Nothing was done;
+    /// the gateway asks there. Clients never see it.
     package struct Redirection: AnswerKind {
         package static let number: UInt8 = 51
 

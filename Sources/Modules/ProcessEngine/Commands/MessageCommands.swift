@@ -71,11 +71,13 @@ extension Command.PublishMessage: EngineCommand, FieldCoded {
         try visitor.field("tenantId", &tenantID)
     }
 
+    private var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
+    package var place: CommandPlace { .slot(slot) }
     package var document: VariableDocument? { variables }
     package var culprit: Culprit { .command(.message, name: name) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.publish(self)
+        try execution.execute(self, as: request, in: slot) { try execution.publish(self) }
     }
 }
 
@@ -91,10 +93,12 @@ extension Command.CorrelateMessage: EngineCommand, FieldCoded {
         try visitor.field("tenantId", &tenantID)
     }
 
+    private var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
+    package var place: CommandPlace { .slot(slot) }
     package var document: VariableDocument? { variables }
     package var culprit: Culprit { .command(.message, name: name) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.correlate(self, for: request)
+        try execution.execute(self, as: request, in: slot) { try execution.correlate(self, for: request) }
     }
 }

@@ -188,6 +188,7 @@ struct AcknowledgeTransfer: EngineInternalCommand, FieldCoded {
 
     func execute(in execution: Execution) throws {
         try execution.acknowledged(targetGroup: targetGroup, sequence: sequence)
+        try execution.continueMove()
     }
 }
 

@@ -9,14 +9,20 @@ package final class Engine: ModuleRuntime {
     let definitions = DefinitionCache()
     let clusterVariables = ClusterVariableCache()
     let retransmission = Retransmission()
+    let slots = SlotCache()
 
     package init(environment: EngineEnvironment) { self.environment = environment }
 
-    package func begin() { definitions.mark() }
-    package var hasUncommitted: Bool { definitions.hasNewSinceMark }
+    package func begin() {
+        definitions.mark()
+        slots.begin()
+    }
+
+    package var hasUncommitted: Bool { definitions.hasNewSinceMark || slots.hasChanged }
     package func reload(from state: any GroupState) throws {
         definitions.removeAll()
         clusterVariables.removeAll()
+        slots.removeAll()
     }
 
     // MARK: What happens by itself

@@ -39,6 +39,9 @@ package struct EngineLimits: Hashable, Sendable {
     package var conditionsPerStep = 250
     /// Subscriptions that one message reaches at most.
     package var subscriptionsPerMessage = 1_000
+    /// Rows that one step of a move of slots looks at, and their bytes.
+    package var slotRowsPerStep = 1_000
+    package var slotBytesPerStep = 512 << 10
     /// Signals that are kept for one suspended instance.
     package var keptSignals: Int32 = 1_000
     /// Steps of one expression.

@@ -35,6 +35,7 @@ package final class Execution {
     /// Variables that were written in the step at hand, by instance, and conditions that hold when the wait begins.
     var variableChanges: [Key: [VariableChange]] = [:]
     var conditionsToAsk: [Key] = []
+    let slotCache: SlotCache
     private let definitions: DefinitionCache
     private var instances: [Key: InstanceContext] = [:]
     private var steps: [Step] = []
@@ -50,6 +51,7 @@ package final class Execution {
         now = transaction.now
         environment = engine.environment
         definitions = engine.definitions
+        slotCache = engine.slots
         steps.reserveCapacity(8)
     }
 

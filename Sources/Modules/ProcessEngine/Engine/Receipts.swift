@@ -1,3 +1,5 @@
+import Identifiers
+
 /// What receipts of the engine's commands say.
 extension Receipt {
     private enum Kind {
@@ -8,6 +10,7 @@ extension Receipt {
         static let evaluation: UInt8 = 30
         static let userTaskChange: UInt8 = 31
         static let transfer: UInt8 = 32
+        static let redirection: UInt8 = 33
     }
 
     /// One time that a job was handed out.
@@ -48,6 +51,15 @@ extension Receipt {
     /// Something that is done once the transfer with this sequence has reached all groups of instances.
     static func transfer(_ sequence: Int64) -> Receipt { Receipt(kind: Kind.transfer, numbers: [sequence]) }
 
+    /// The request was not executed, and will not be under this number.
+    static func redirection(to group: GroupID) -> Receipt {
+        Receipt(kind: Kind.redirection, numbers: [Int64(group.rawValue)])
+    }
+
+    /// In place of the instance of a correlation: it is on its way, or has found nobody.
+    static let undecided = Key(0)
+    static let nobody = Key(-1)
+
     /// What conditions have started: definitions and instances.
     package static func evaluation(_ key: Key, instances: [(definition: Key, instance: Key)]) -> Receipt {
         Receipt(
@@ -78,6 +90,27 @@ extension Receipt {
 
     var transfer: Int64? { kind == Kind.transfer ? numbers.first : nil }
 
+    var redirection: GroupID? {
+        kind == Kind.redirection ? numbers.first.map { GroupID(UInt32(truncatingIfNeeded: $0)) } : nil
+    }
+
+    /// The receipt of a publication, a correlation or a creation, with the slot that it moves with as its last number.
+    func following(_ slot: Slot) -> Receipt { Receipt(kind: kind, numbers: numbers + [Int64(slot.number)]) }
+
+    var slot: Slot? {
+        let hasSlot = madeKey != nil ? numbers.count == 2 : (instance ?? correlation) != nil && numbers.count == 3
+        return hasSlot ? numbers.last.flatMap { Slot(number: Int($0)) } : nil
+    }
+
+    /// Whether this says more than another receipt of the same request. Only a correlation changes: it is decided
+    /// later, and is tried anew if it found nobody.
+    func supersedes(_ other: Receipt) -> Bool {
+        guard let new = correlation, let old = other.correlation, old.processInstance <= Self.undecided else {
+            return false
+        }
+        return new.message != old.message || old.processInstance == Self.undecided
+    }
+
     package var activations: [Activation]? {
         guard kind == Kind.jobs else { return nil }
         return stride(from: 1, to: numbers.count, by: 2).map { place in
@@ -86,11 +119,12 @@ extension Receipt {
     }
 
     private func pair(_ wanted: UInt8) -> (Key, Key)? {
-        kind == wanted && numbers.count == 2 ? (Key(numbers[0]), Key(numbers[1])) : nil
+        kind == wanted && numbers.count >= 2 ? (Key(numbers[0]), Key(numbers[1])) : nil
     }
 
     /// Whether this is what is kept of an answer; the way of a deployment is not part of that.
     package func stands(for answer: Answer) -> Bool {
+        if let slot { return self == answer.receipt?.following(slot) }
         guard let deployment else { return self == answer.receipt }
         return answer.receipt == .deployment(deployment.key, definitions: deployment.definitions, transfer: nil)
     }
@@ -106,10 +140,15 @@ extension Execution {
         if let transfer = receipt.transfer {
             return try isOnItsWay(transfer) ? .pending(awaitedInstance: nil) : .answered(.done)
         }
+        if let target = receipt.redirection { return .redirected(to: target) }
         if let task = receipt.changedTaskKey { return try repetition(ofChange: task) }
         if let (message, instance) = receipt.correlation {
-            // It went to other groups, of which none has said yet who takes it; without any it may be tried anew.
-            if instance == Key(0) { return try state.isUnderWay(message) ? .pending(awaitedInstance: nil) : .none }
+            if instance == Receipt.nobody { return .none }
+            if instance == Receipt.undecided {
+                // The receipt has come with its slot, and the group that sent the message waits for the outcome.
+                if let sender = message.group, sender != group { return .redirected(to: sender) }
+                return try state.isUnderWay(message) ? .pending(awaitedInstance: nil) : .none
+            }
             return .answered(.messageCorrelated(key: message, tenantID: tenantID, processInstanceKey: instance))
         }
         if let (key, instances) = receipt.evaluation {
@@ -135,6 +174,12 @@ extension Execution {
     }
 
     func creation(_ key: Key, _ definition: Key, _ command: Command.CreateInstance) throws -> Repetition {
+        // The receipt may have come with its slot, while the instance stays where it is.
+        if let keeper = key.group, keeper != group,
+            try command.awaitedResult != nil || state.definition(definition) == nil
+        {
+            return .redirected(to: keeper)
+        }
         let record = try state.processInstance(key)
         var variables: VariableDocument?
         if let awaited = command.awaitedResult {
@@ -176,6 +221,12 @@ extension Execution {
         let policy = try self.policy(of: job, in: record)
         let variables = try self.variables(at: element, under: policy, only: command.fetchVariables)
         return try handed(job, record: record, variables: variables, deadline: deadline, command: command)
+    }
+}
+
+extension Repetition {
+    fileprivate static func redirected(to group: GroupID) -> Repetition {
+        .answered(.content(Answer.Redirection(to: group)))
     }
 }
 

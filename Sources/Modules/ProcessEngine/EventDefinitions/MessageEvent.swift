@@ -98,13 +98,11 @@ extension SubscriptionRecord: EventSubscription {
     var closed: any EventKind { SubscriptionClosed(key) }
 
     func hasEnded(in execution: Execution) throws {
-        if execution.hasMessagesElsewhere { try execution.tell(EngineGroups.instances, .subscriptionEnded(key)) }
+        guard try execution.hasSlots() else { return }
+        try execution.tellSlot(.waitsNoMore(key, Slot(of: correlationKey, tenantID: tenantID)))
     }
 
-    func hasMoved(in execution: Execution) throws {
-        guard execution.hasMessagesElsewhere else { return }
-        try execution.tell(EngineGroups.instances, .subscription(self, isNew: false))
-    }
+    func hasMoved(in execution: Execution) throws { try execution.announce(self, isNew: false) }
 
     mutating func move(to event: Element, of host: ActiveElement) {
         elementID = event.id

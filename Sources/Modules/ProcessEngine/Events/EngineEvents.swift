@@ -15,5 +15,5 @@ package enum EngineEvents {
         definitions + instances + elements + variables + incidents + jobs + userTasks + timers + messages + signals
         + eventParts + runtimeInstructions
         + work + transfers + conditions + gateways + loops + compensations + migrations + suspensions
-        + batches + instanceDeletions + deliveries + layouts + settings
+        + batches + instanceDeletions + deliveries + layouts + settings + slots
 }

@@ -23,12 +23,11 @@ extension Execution {
         else {
             throw Rejection(.invalidArgument, "Expected the step after \(before), but got \(counts)")
         }
-        if try state.engineOptions().hasUniqueBusinessIDs { try checkUniqueBusinessIDs(groups: counts.total) }
         if counts.visible > before.visible {
             // The first group passes signals on, so it has to know of the new ones.
             try checkInformed([EngineGroups.instances] + known.prefix(counts.visible).dropFirst(before.visible))
         }
-        try emit(LayoutChanged(layout))
+        try changeSlots(by: LayoutChanged(layout))
         if counts.total > before.total { try queueDefinitions(for: GroupID(UInt32(counts.total))) }
         guard counts.total > before.total || counts.serving > before.serving else { return }
         try tellAllGroups { .groups(counts, follows: $0) }
@@ -99,8 +98,8 @@ extension Execution {
         return sequence
     }
 
-    /// Where a request has to go whose idempotency key this group has handed on. Receipts were looked at before, and
-    /// from the hand-over on this group makes none for the key, so a request is never executed in two groups.
+    /// Where an activation has to go whose idempotency key this group has handed on. Receipts were looked at before,
+    /// and from the hand-over on this group makes none for the key, so a request is never executed in two groups.
     func redirection(of request: RequestID) throws -> Answer? {
         guard case .client(_, let key) = request, let counts = try state.clusterLayout()?.counts else { return nil }
         return counts.nextHome(ofKey: key, after: group).map { .content(Answer.Redirection(to: $0)) }

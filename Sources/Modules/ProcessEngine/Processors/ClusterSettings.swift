@@ -31,9 +31,7 @@ extension Execution {
                 )
             }
             return .listener(listener)
-        case .options(let options):
-            if options.hasUniqueBusinessIDs { try checkUniqueBusinessIDs(groups: try state.instanceGroups().count) }
-            return command.setting
+        case .options: return command.setting
         }
     }
 
@@ -57,16 +55,6 @@ extension Execution {
             .invalidArgument,
             "Expected at most \(limits.clusterVariables) cluster variables of \(limits.clusterVariableBytes) bytes in "
                 + "all, but that would make \(variables.count) of \(bytes) bytes; shorten or delete some"
-        )
-    }
-
-    /// A group sees only its own instances.
-    func checkUniqueBusinessIDs(groups: Int) throws {
-        guard groups > 1 else { return }
-        throw Rejection(
-            .invalidState,
-            "Expected one group of instances while business ids are unique, but that would be \(groups); the two "
-                + "together are not supported yet"
         )
     }
 

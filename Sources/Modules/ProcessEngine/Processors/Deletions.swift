@@ -34,7 +34,7 @@ extension Execution {
     /// Marks it as deleted in this group. If it was the latest version of a process, the one before is the latest again
     /// and is started by its events.
     func withdraw(_ key: Key, at time: GroupTime) throws {
-        guard group == EngineGroups.instances, let definition = try state.definition(key) else {
+        guard group != EngineGroups.cluster, let definition = try state.definition(key) else {
             return try emit(DefinitionDeleted(key: key, time: time))
         }
         func latest() throws -> DefinitionRecord? {

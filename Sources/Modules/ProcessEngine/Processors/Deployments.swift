@@ -192,11 +192,11 @@ extension Execution {
                 if group == EngineGroups.cluster, try state.instanceGroups().count > 1 {
                     try tellAllGroups { _ in transfer }
                 }
-            case .groups(let counts, _): try emit(LayoutChanged(ClusterLayoutRecord(version: 0, counts: counts)))
+            case .groups(let counts, _): try takeOver(counts)
             case .setting(let change): try emit(change)
-            case .subscription(let subscription, let isNew):
-                try openRemote(subscription, isNew: isNew && !isPutAside(sequence, from: sourceGroup))
-            case .subscriptionEnded(let key): try closeRemote(key)
+            case .slots(let content):
+                let mayAct = !isPutAside(sequence, from: sourceGroup)
+                guard try takeOver(content, from: sourceGroup, mayAct: mayAct) else { return }
             case .message(let delivery, let subscription, let variables):
                 let mayTake = !isPutAside(sequence, from: sourceGroup)
                 try takeMessage(delivery, for: subscription, variables, from: sourceGroup, mayTake: mayTake)
@@ -222,6 +222,8 @@ extension Execution {
         for definition in definitions {
             let earlier = try state.latestDefinition(processID: definition.processID, tenantID: definition.tenantID)
             try emit(DefinitionAdded(definition))
+            // A group that is added gets the deleted ones, too.
+            if definition.deletedAt != nil { continue }
             if isCareful {
                 if let earlier { try closeStartTriggers(of: earlier.key) }
                 continue
@@ -282,6 +284,10 @@ extension OutboxRecord {
     /// As it is sent: with the files its definitions come from, which the state keeps once.
     package func withResources(from state: any GroupState) throws -> OutboxRecord {
         var complete = self
+        if case .slots = content {
+            complete.content = try content.withVariables(from: state)
+            return complete
+        }
         if case .files(let files, _) = content {
             complete.content = .files(files, resources: try files.compactMap { try state.resource($0.key) })
             return complete

@@ -51,17 +51,20 @@ extension Execution {
     /// Where business ids are unique, no root instance of any version of the process may be running with this one.
     private func checkIsFree(_ businessID: String, for definition: DefinitionRecord) throws {
         guard try state.engineOptions().hasUniqueBusinessIDs else { return }
-        let rows = state.rows(ProcessInstanceRecord.self)
-        for other in try rows.scan(ProcessInstanceRecord.runningBusiness, [.text(businessID)])
-        where other.tenantID == definition.tenantID {
-            guard try state.definition(other.definitionKey)?.processID.hasSameBytes(as: definition.processID) ?? false
-            else { continue }
-            throw Rejection(
-                .alreadyExists,
-                "Expected a business id that is free in process '\(definition.processID)', but instance \(other.key) "
-                    + "is running with '\(businessID)'"
-            )
+        let (processID, tenantID) = (definition.processID, definition.tenantID)
+        let running = try state.rows(ProcessInstanceRecord.self)
+            .scan(ProcessInstanceRecord.runningBusiness, [.text(businessID)])
+        let here = try running.first { other in
+            guard other.tenantID == tenantID else { return false }
+            return try state.definition(other.definitionKey)?.processID.hasSameBytes(as: processID) ?? false
         }
+        let holder = try here?.key ?? remoteHolder(.businessID, businessID, processID: processID, tenantID: tenantID)
+        guard let holder else { return }
+        throw Rejection(
+            .alreadyExists,
+            "Expected a business id that is free in process '\(processID)', but instance \(holder) is running with "
+                + "'\(businessID)'"
+        )
     }
 
     func checkNames(_ document: VariableDocument) throws {
@@ -147,6 +150,7 @@ extension Execution {
     ) throws -> ActiveElement {
         try layOut(process)
         try emit(InstanceCreated(record))
+        try takeLocks(of: record)
         let isListenedTo = process.model.elements[0].listeners.contains { $0.event == .start }
         let root = ElementInstanceRecord(
             key: record.key,
@@ -260,6 +264,9 @@ extension Execution {
         }
         guard let known = record.businessID else {
             try emit(BusinessIDAssigned(key: key, businessID: businessID))
+            var named = record
+            named.businessID = businessID
+            try takeLocks(of: named)
             return .done
         }
         if known.hasSameBytes(as: businessID) { return .done }

@@ -1,21 +1,32 @@
 import Identifiers
 import Records
 
-/// Messages for instances in other groups (`docs/internals/groups.md`). The first group of instances keeps all messages
-/// and knows who waits for one; the others tell it who does, and it tells them what has come.
+/// Messages for instances in other groups (`docs/internals/groups.md`). The group of a slot keeps its messages and knows
+/// who waits for one; the others tell it who does, and it tells them what has come.
 extension Execution {
     /// Tells another group something: once, and in order with all else that it is told.
     func tell(_ target: GroupID, _ content: Transfer) throws {
         let sequence = try state.lastSequence(sentTo: target) + 1
         try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
         // What does not arrive is sent again out of the outbox.
-        release(.forward(.receive(content, sourceGroup: group, sequence: sequence), to: target))
+        let sent = try content.withVariables(from: state)
+        release(.forward(.receive(sent, sourceGroup: group, sequence: sequence), to: target))
     }
 
     // MARK: Where the instances are
 
-    /// Whether messages are kept by another group than this one.
-    var hasMessagesElsewhere: Bool { group != EngineGroups.instances }
+    /// Tells the slot of a subscription who waits.
+    ///
+    /// - Parameter isNew: whether it takes the oldest message that is kept and fits.
+    /// - Returns: whether another group serves the slot.
+    @discardableResult
+    func announce(_ subscription: SubscriptionRecord, isNew: Bool) throws -> Bool {
+        guard try hasSlots() else { return false }
+        let change = SlotChange.waits(RemoteSubscriptionRecord(subscription), isNew: isNew)
+        if try sendToSlot(change) { return true }
+        try mirror(change, row: (subscription.key, .copyingSubscriptions))
+        return false
+    }
 
     /// A message has come for a subscription of this group, which may have ended meanwhile.
     ///
@@ -40,23 +51,23 @@ extension Execution {
     /// Somebody in another group waits for a message.
     ///
     /// - Parameter isNew: whether it takes the oldest that is kept and fits.
-    func openRemote(_ subscription: SubscriptionRecord, isNew: Bool) throws {
-        try closeRemote(subscription.key)
-        let record = RemoteSubscriptionRecord(
-            key: newKey(),
-            subscriptionKey: subscription.key,
-            messageName: subscription.messageName,
-            correlationKey: subscription.correlationKey,
-            tenantID: subscription.tenantID,
-            processID: subscription.processID,
-            isInterrupting: subscription.isInterrupting
-        )
+    func openRemote(_ waiter: RemoteSubscriptionRecord, isNew: Bool) throws {
+        try closeRemote(waiter.subscriptionKey)
+        var record = waiter
+        record.key = newKey()
         try emit(RemoteSubscriptionOpened(record))
+        try mirror(.waits(record, isNew: false), row: (record.key, .copyingRemoteSubscriptions))
         guard isNew else { return }
-        for message in try keptMessages(for: subscription) {
-            try emit(MessageCorrelated(key: message.key, processID: subscription.processID))
+        let wanted = SubscriptionRecord(
+            messageName: record.messageName,
+            correlationKey: record.correlationKey,
+            processID: record.processID,
+            isInterrupting: record.isInterrupting,
+            tenantID: record.tenantID
+        )
+        for message in try keptMessages(for: wanted) {
+            try markTaken(message, by: record.processID)
             try send(message, to: record, for: nil)
-            if subscription.isInterrupting { return }
         }
     }
 
@@ -75,7 +86,7 @@ extension Execution {
         }
         let delivery = MessageDeliveryRecord(
             key: newKey(),
-            messageKey: message.key,
+            messageKey: message.firstKey,
             messageName: message.name,
             correlationKey: message.correlationKey,
             tenantID: message.tenantID,
@@ -124,22 +135,30 @@ extension Execution {
         }
     }
 
-    /// The other group says whether somebody was there. If not, the next one gets the message; without one it starts an
-    /// instance, or is kept as before.
+    /// The other group says whether somebody was there. It tells the group that sent the message, even if the slot has
+    /// moved since.
     ///
-    /// - Parameter mayOffer: false if that ended the server.
+    /// - Parameter mayOffer: false if offering it to somebody else ended the server.
     func messageTaken(_ key: Key, by taker: Key?, mayOffer: Bool) throws {
         guard let delivery = try state.rows(MessageDeliveryRecord.self).get(key) else { return }
         try emit(MessageArrived(key))
         if let taker { return try answerCorrelation(delivery, with: taker) }
-        let message = MessageRecord(
-            key: delivery.messageKey,
-            name: delivery.messageName,
-            correlationKey: delivery.correlationKey,
-            variables: delivery.variables,
-            tenantID: delivery.tenantID
-        )
-        guard mayOffer else { return try rejectCorrelation(delivery, of: message) }
+        let refusal = Answer.rejected(.nobodyWaits(for: delivery.message))
+        guard mayOffer else { return try giveUpCorrelation(delivery, answering: refusal) }
+        guard let run = try elsewhere(delivery.message.slot) else { return try offerAgain(delivery) }
+        if let request = delivery.awaitingRequest, try isAwaited(request) {
+            // Nobody has had it, so the whole request can begin anew where the slot is.
+            return try giveUpCorrelation(delivery, answering: .content(Answer.Redirection(to: run.group)))
+        }
+        var returned = delivery
+        returned.remoteSubscriptionKey = Key(0)
+        returned.awaitingRequest = nil
+        try tellSlot(.returned(returned))
+    }
+
+    /// A message has found nobody: the next one gets it. Without one it starts an instance, or is kept as before.
+    func offerAgain(_ delivery: MessageDeliveryRecord) throws {
+        let message = delivery.message
         if let instance = try correlateHere(message, to: delivery.processID) {
             return try answerCorrelation(delivery, with: instance)
         }
@@ -154,39 +173,64 @@ extension Execution {
         if let instance = try startInstance(of: delivery.processID, with: message) {
             return try answerCorrelation(delivery, with: instance)
         }
-        if try state.message(message.key) != nil {
-            try emit(MessageReturned(key: message.key, processID: delivery.processID))
+        if let kept = try state.message(publishedAs: message.key) {
+            try emit(MessageReturned(key: kept.key, processID: delivery.processID))
+            try mirrorMessage(kept)
         }
-        try rejectCorrelation(delivery, of: message)
+        try giveUpCorrelation(delivery, answering: .rejected(.nobodyWaits(for: message)))
     }
 
     /// Nobody has taken the message, unless others are still asked.
-    private func rejectCorrelation(_ delivery: MessageDeliveryRecord, of message: MessageRecord) throws {
-        guard let request = delivery.awaitingRequest, try !state.isUnderWay(message.key), try isAwaited(request)
+    private func giveUpCorrelation(_ delivery: MessageDeliveryRecord, answering answer: Answer) throws {
+        guard let request = delivery.awaitingRequest, try !state.isUnderWay(delivery.messageKey), try isAwaited(request)
         else { return }
-        release(.answer(request, .rejected(.nobodyWaits(for: message))))
+        var receipt = Receipt.correlation(message: delivery.messageKey, processInstance: Receipt.nobody)
+        if request.lane != .client, let target = answer.as(Answer.Redirection.self)?.group {
+            receipt = .redirection(to: target)
+        }
+        try settle(request, as: receipt, answering: answer)
     }
 
     /// The first who takes a message is the answer; a repetition of the request gets the same.
     private func answerCorrelation(_ delivery: MessageDeliveryRecord, with instance: Key) throws {
         guard let request = delivery.awaitingRequest, try isAwaited(request) else { return }
-        if var known = try state.answeredRequest(request) {
-            known.receipt = .correlation(message: delivery.messageKey, processInstance: instance)
-            try emit(RequestAnswered(known))
-        }
         let answer = Answer.messageCorrelated(
             key: delivery.messageKey,
             tenantID: delivery.tenantID,
             processInstanceKey: instance
         )
+        let receipt = Receipt.correlation(message: delivery.messageKey, processInstance: instance)
+        try settle(request, as: receipt, answering: answer)
+    }
+
+    /// Answers a correlation. The receipt of an idempotency key may have gone ahead with its slot.
+    private func settle(_ request: RequestID, as receipt: Receipt, answering answer: Answer) throws {
         release(.answer(request, answer))
+        guard var known = try state.answeredRequest(request) else { return }
+        let slot = known.receipt.slot
+        known.receipt = slot.map { receipt.following($0) } ?? receipt
+        try emit(RequestAnswered(known))
+        if let slot { try tellSlot(.receipt(RequestAnswered(known), slot)) }
     }
 
     /// Whether a correlation has no answer yet. Of a server alone nobody repeats a request, so it keeps no receipts; an
     /// answer that nobody waits for any more does no harm.
     private func isAwaited(_ request: RequestID) throws -> Bool {
         guard let known = try state.answeredRequest(request) else { return request.lane == .local }
-        return known.receipt.correlation?.processInstance == Key(0)
+        return known.receipt.correlation?.processInstance == Receipt.undecided
+    }
+}
+
+extension MessageDeliveryRecord {
+    /// As far as it is needed to give it to somebody.
+    fileprivate var message: MessageRecord {
+        MessageRecord(
+            key: messageKey,
+            name: messageName,
+            correlationKey: correlationKey,
+            variables: variables,
+            tenantID: tenantID
+        )
     }
 }
 

@@ -19,7 +19,7 @@ extension Execution {
                     throw Rejection(
                         .alreadyExists,
                         "Expected a new message, but one with id '\(id)', name '\(command.name)' and the same "
-                            + "correlation key is buffered already under key \(known.key)"
+                            + "correlation key is buffered already under key \(known.firstKey)"
                     )
                 }
                 // Its time is over, though nobody has seen to it yet: it must not hide the new one.
@@ -37,12 +37,13 @@ extension Execution {
             correlatedProcessIDs: []
         )
         try emit(MessagePublished(message))
-        try environment.observer?.messagePublished(message, in: transaction)
+        try tellObserver(of: message)
         let reached = try correlate(message)
         if command.timeToLiveMilliseconds <= 0 {
             try emit(MessageRemoved(message.key))
         } else {
             for processID in reached { try emit(MessageCorrelated(key: message.key, processID: processID)) }
+            try mirrorMessage(message)
         }
         return .made(key: message.key, tenantID: message.tenantID)
     }
@@ -69,7 +70,7 @@ extension Execution {
         let sent = try correlateToOthers(message, besides: processes, for: reached.isEmpty ? request : nil)
         guard let first = reached.first else {
             if sent.isEmpty { throw Rejection.nobodyWaits(for: message) }
-            transaction.receipt = .correlation(message: message.key, processInstance: Key(0))
+            transaction.receipt = .correlation(message: message.key, processInstance: Receipt.undecided)
             return nil
         }
         return .messageCorrelated(key: message.key, tenantID: message.tenantID, processInstanceKey: first.instance)
@@ -162,12 +163,10 @@ extension Execution {
     /// Starts an instance by a message, unless one with the same correlation key still runs.
     private func startInstance(_ subscription: StartSubscriptionRecord, with message: MessageRecord) throws -> Key? {
         let correlationKey = message.correlationKey.isEmpty ? nil : message.correlationKey
+        let (processID, tenantID) = (subscription.processID, subscription.tenantID)
         if let correlationKey,
-            try state.hasActiveInstance(
-                processID: subscription.processID,
-                tenantID: subscription.tenantID,
-                startCorrelationKey: correlationKey
-            )
+            try state.hasActiveInstance(processID: processID, tenantID: tenantID, startCorrelationKey: correlationKey)
+                || remoteHolder(.start, correlationKey, processID: processID, tenantID: tenantID) != nil
         {
             return nil
         }
@@ -194,7 +193,7 @@ extension Execution {
                 CorrelatedSubscriptionRecord(
                     key: newKey(),
                     processInstanceKey: instance,
-                    messageKey: message.key,
+                    messageKey: message.firstKey,
                     messageName: message.name,
                     correlationKey: message.correlationKey,
                     correlatedAt: now,
@@ -218,12 +217,18 @@ extension Execution {
                 isInterrupting: true,
                 tenantID: tenantID
             )
-            return try keptMessages(for: wanted, after: start.key).map { (start: start, message: $0) }
+            return try keptMessages(for: wanted, since: start.key).map { (start: start, message: $0) }
         }
         guard let next = candidates.min(by: { $0.message.key < $1.message.key }),
             try startInstance(next.start, with: next.message) != nil
         else { return }
-        try emit(MessageCorrelated(key: next.message.key, processID: processID))
+        try markTaken(next.message, by: processID)
+    }
+
+    /// A process has had a kept message.
+    func markTaken(_ message: MessageRecord, by processID: String) throws {
+        try emit(MessageCorrelated(key: message.key, processID: processID))
+        try mirrorMessage(message)
     }
 
     private func trigger(_ subscription: SubscriptionRecord, with message: MessageRecord) throws {
@@ -255,10 +260,10 @@ extension Execution {
         guard let subscription = try state.subscription(key),
             try !instance(subscription.processInstanceKey).isSuspended
         else { return }
-        if hasMessagesElsewhere { return try tell(EngineGroups.instances, .subscription(subscription, isNew: true)) }
+        if try announce(subscription, isNew: true) { return }
         let messages = try keptMessages(for: subscription)
         for message in messages {
-            try emit(MessageCorrelated(key: message.key, processID: subscription.processID))
+            try markTaken(message, by: subscription.processID)
             try trigger(subscription, with: message)
             if subscription.isInterrupting { return }
         }
@@ -269,11 +274,13 @@ extension Execution {
     }
 
     /// The messages that a new subscription may take, the oldest first: one if it interrupts, otherwise at most a page.
-    func keptMessages(for subscription: SubscriptionRecord, after first: Key = Key(0)) throws -> [MessageRecord] {
+    ///
+    /// - Parameter start: the key of a start event's subscription, which takes nothing that is older.
+    func keptMessages(for subscription: SubscriptionRecord, since start: Key? = nil) throws -> [MessageRecord] {
         let limit = environment.limits.subscriptionsPerMessage
         let wanted = subscription.isInterrupting ? 1 : limit
         var found: [MessageRecord] = []
-        var last = first
+        var last = start ?? Key(0)
         // Messages that this process has had stay buffered for others, and must not hide the ones behind them.
         for _ in 0..<Execution.subscriptionPages where found.count < wanted {
             let page = try state.messages(
@@ -283,7 +290,10 @@ extension Execution {
                 after: last,
                 limit: limit
             )
-            found += page.filter { $0.expiresAt > now && !$0.isCorrelated(to: subscription.processID) }
+            found += page.filter { message in
+                guard message.expiresAt > now, !message.isCorrelated(to: subscription.processID) else { return false }
+                return start == nil || !message.isOlder(thanStartOf: subscription.processID)
+            }
             guard page.count == limit, let next = page.last else { break }
             last = next.key
         }

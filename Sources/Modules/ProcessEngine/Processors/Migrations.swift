@@ -37,13 +37,10 @@ extension Execution {
         }
         try migrateInstructions(of: instance, by: plan)
         let former = instance.process.definition
-        if let correlationKey = record.startCorrelationKey, !former.processID.hasSameBytes(as: definition.processID) {
-            // Nothing of that process runs for the key any more.
-            try startNextBuffered(
-                processID: former.processID,
-                tenantID: record.tenantID,
-                correlationKey: correlationKey
-            )
+        if !former.processID.hasSameBytes(as: definition.processID) {
+            // Nothing of that process runs under its names any more.
+            try takeLocks(of: record)
+            try releaseLocks(of: instance.record)
         }
         return .done
     }

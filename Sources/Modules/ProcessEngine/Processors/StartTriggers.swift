@@ -37,9 +37,10 @@ extension Execution {
     }
 
     /// Opens what starts instances of a new definition and closes what started those of the one before. Where there are
-    /// several groups of instances, one does so for all: each would start instances.
+    /// several groups of instances, each has the start events of messages, which come to one of them only. The first has
+    /// the others for all: each would start instances.
     func openStartTriggers(of definition: DefinitionRecord, replacing earlier: DefinitionRecord?) throws {
-        guard group == EngineGroups.instances else { return }
+        guard group != EngineGroups.cluster else { return }
         let known = try earlier.map { try closeStartTriggers(of: $0.key) } ?? [:]
         let triggers: [StartTrigger]
         do {
@@ -49,7 +50,10 @@ extension Execution {
             // itself is better than one that keeps all later ones out.
             return
         }
-        for trigger in triggers { try trigger.open(definition, known[trigger.kind] ?? [:]) }
+        for trigger in triggers
+        where group == EngineGroups.instances || trigger.kind == ObjectIdentifier(MessageEvent.self) {
+            try trigger.open(definition, known[trigger.kind] ?? [:])
+        }
     }
 
     /// - Returns: for each kind, by name, the keys of what a later version may go on with.

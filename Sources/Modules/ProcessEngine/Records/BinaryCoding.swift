@@ -31,7 +31,8 @@ extension Transfer: PackedValue {
         case .message(_, _, let variables): variables.heldBytes
         case .signal(let signal): signal.variables.heldBytes
         case .setting(let change): change.contentBytes
-        case .deletion, .subscription, .subscriptionEnded, .messageTaken, .groups, .batch: 0
+        case .slots(let content): content.heldBytes
+        case .deletion, .messageTaken, .groups, .batch: 0
         }
     }
 
@@ -49,11 +50,9 @@ extension Transfer: PackedValue {
             writer.write(UInt8(1))
             writer.write(key)
             writer.write(time)
-        case .subscription(let subscription, let isNew):
-            writer.write(UInt8(2))
-            subscription.write(to: &writer)
-            writer.write(isNew)
-        case .subscriptionEnded(let key): writer.writeStep(3, key)
+        case .slots(let content):
+            writer.write(UInt8(9))
+            content.write(to: &writer)
         case .message(let delivery, let subscription, let variables):
             writer.writeStep(4, delivery)
             writer.write(subscription)
@@ -90,13 +89,12 @@ extension Transfer: PackedValue {
                 resources: try reader.list { try ResourceRecord(from: &$0) }
             )
         case 1: self = .deletion(try reader.key(), at: try reader.groupTime())
-        case 2: self = .subscription(try SubscriptionRecord(from: &reader), isNew: try reader.bool())
-        case 3: self = .subscriptionEnded(try reader.key())
         case 4: self = .message(try reader.key(), for: try reader.key(), try reader.variables())
         case 5: self = .messageTaken(try reader.key(), by: try reader.optionalKey())
         case 6: self = .signal(try SignalRecord(from: &reader))
         case 7: self = .groups(try GroupCounts(from: &reader), follows: try reader.int64())
         case 8: self = .batch(try BatchTransfer(from: &reader))
+        case 9: self = .slots(try SlotTransfer(from: &reader))
         case 61: self = .setting(try SettingChanged(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }

@@ -38,8 +38,8 @@ extension GroupPlacementRecord: Record {
 package enum EngineGroups {
     /// Keeps the cluster's state: definitions and members.
     package static let cluster = GroupMachine.clusterGroup
-    /// The first group of instances. Where there are several, it does for all what one group has to do: it keeps
-    /// messages, passes signals on, and has what starts instances by itself.
+    /// The first group of instances. Where there are several, it does for all what one group has to do: it passes
+    /// signals on, and has the timers, signals and conditions that start instances.
     package static let instances: GroupID = 1
     package static let countLimit = GroupCounts.limit
 }
@@ -51,10 +51,12 @@ extension RecordStore {
         return placed.isEmpty ? [EngineGroups.instances] : placed.filter { $0.state != .retired }.map(\.group)
     }
 
-    /// Writes the groups from 1 to `count` into the new state of a group that has to know them. One group alone is not
-    /// written down.
+    /// Writes the slots of the groups from 1 to `count` into the new state of one of them, or of the cluster's group,
+    /// and the groups themselves where they have to be known. One group alone is not written down.
     package func foundInstanceGroups(_ count: Int, in group: GroupID) throws {
-        guard count > 1, [EngineGroups.cluster, EngineGroups.instances].contains(group) else { return }
+        guard count > 1, Int(group.rawValue) <= count else { return }
+        try rows(SlotTableRecord.self).insert(SlotTableRecord(SlotTable(founded: count)))
+        guard [EngineGroups.cluster, EngineGroups.instances].contains(group) else { return }
         for number in 1...count {
             try rows(GroupPlacementRecord.self).insert(GroupPlacementRecord(group: GroupID(UInt32(number))))
         }

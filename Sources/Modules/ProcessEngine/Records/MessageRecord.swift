@@ -12,6 +12,10 @@ package struct MessageRecord: Hashable, Sendable {
     package var tenantID = ""
     /// Process ids it was correlated to; once each.
     package var correlatedProcessIDs: [String] = []
+    /// The key that it was published under, once its slot has moved.
+    package var publishedKey: Key?
+    /// Processes that are started by such messages only since after this one, as far as `key` does not say so.
+    package var laterProcessIDs: [String] = []
 }
 
 extension MessageRecord: Record {
@@ -22,12 +26,13 @@ extension MessageRecord: Record {
         where: .isPresent("messageId")
     )
     package static let expiry = Index("message_expiry", ["expiresAt"])
+    package static let published = Index("message_published", ["publishedKey"], where: .isPresent("publishedKey"))
 
     package static let table = Table(
         number: 12,
         name: "message",
         key: ["messageKey"],
-        indexes: [name, messageID, expiry]
+        indexes: [name, messageID, expiry, published]
     )
     package static let blank = MessageRecord()
     package var id: Key { key }
@@ -41,11 +46,18 @@ extension MessageRecord: Record {
         try visitor.field("expiresAt", &expiresAt)
         try visitor.field("tenantId", &tenantID)
         try visitor.list("correlatedProcessIds", &correlatedProcessIDs)
+        try visitor.field("publishedKey", &publishedKey)
+        try visitor.list("laterProcessIds", &laterProcessIDs)
     }
 }
 
 extension RecordStore {
     package func message(_ key: Key) throws -> MessageRecord? { try rows(MessageRecord.self).get(key) }
+
+    /// The message that was published under this key, here or in another group.
+    package func message(publishedAs key: Key) throws -> MessageRecord? {
+        try message(key) ?? rows(MessageRecord.self).scan(MessageRecord.published, [.key(key)], limit: 1).first
+    }
 
     /// Buffered messages by key, expired ones included, at most `limit`, with keys greater than `after`.
     package func messages(
@@ -78,6 +90,12 @@ extension RecordStore {
 }
 
 extension MessageRecord {
+    /// The key that clients know it by.
+    var firstKey: Key { publishedKey ?? key }
+    var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
+
+    func isOlder(thanStartOf processID: String) -> Bool { laterProcessIDs.contains { $0.hasSameBytes(as: processID) } }
+
     /// Whether a process has had it.
     func isCorrelated(to processID: String) -> Bool {
         correlatedProcessIDs.contains { $0.hasSameBytes(as: processID) }

@@ -52,10 +52,8 @@ package enum Transfer: Hashable, Sendable {
     case files([FileVersionRecord], resources: [ResourceRecord])
     /// A definition was deleted.
     case deletion(Key, at: GroupTime)
-    /// Somebody waits for a message; `isNew` says whether for one that is kept, too.
-    case subscription(SubscriptionRecord, isNew: Bool)
-    /// The subscription with this key has ended.
-    case subscriptionEnded(Key)
+    /// Something for a slot, or about its move.
+    case slots(SlotTransfer)
     /// A message, under the key of its delivery, for a subscription.
     case message(Key, for: Key, VariableDocument)
     /// The instance that has taken a message; nil if nobody was there.

@@ -13,6 +13,22 @@ package struct RemoteSubscriptionRecord: Hashable, Sendable {
     package var isInterrupting = false
 }
 
+extension RemoteSubscriptionRecord {
+    /// Without a key: the group of its slot gives it one.
+    init(_ subscription: SubscriptionRecord) {
+        self.init(
+            subscriptionKey: subscription.key,
+            messageName: subscription.messageName,
+            correlationKey: subscription.correlationKey,
+            tenantID: subscription.tenantID,
+            processID: subscription.processID,
+            isInterrupting: subscription.isInterrupting
+        )
+    }
+
+    var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
+}
+
 extension RemoteSubscriptionRecord: Record {
     package static let message = Index("remote_subscription_message", ["messageName", "correlationKey", "tenantId"])
     package static let subscription = Index("remote_subscription_subscription", ["messageSubscriptionKey"])

@@ -66,6 +66,10 @@ package struct SaveSchedule: ScheduleCommand {
         (row.definition, row.summary, row.limits) = (text, wanted.summary, wanted.limits)
         (row.calendar, row.changedAt) = (wanted.timing?.calendar, transaction.now)
         if let trigger = wanted.trigger { try check(trigger, in: transaction.state) }
+        if case .message(let name)? = wanted.trigger {
+            try transaction.runtime(Scheduler.self).engine
+                .watchMessages(named: name, tenantID: tenantID, in: transaction)
+        }
         row.source = wanted.trigger?.source
         row.secret = wanted.trigger != .webhook ? [] : secret.isEmpty ? row.secret : secret
         if hasOtherTimes {

@@ -1,0 +1,66 @@
+package import Identifiers
+package import StateMachine
+
+/// Moves of slots, and the draining of groups (`docs/internals/groups.md`).
+extension PlacementSurvey {
+    /// No more of the moves to come are shown.
+    private static var shownSlotMoves: Int { 100 }
+
+    private func slotPlanner(_ slots: SlotTable) -> SlotPlanner {
+        SlotPlanner(slots, takers: table.groups.filter { !table.drainedGroups.contains($0) })
+    }
+
+    /// The move that its group has to be asked for; nil once that has reported its end.
+    package var slotMoveUnderWay: SlotMove? { table.slotMove.flatMap { slots.holds($0.run) ? $0 : nil } }
+
+    /// Where the slots are when the move under way is over.
+    private var slotsAfterMove: SlotTable {
+        var future = slots
+        if let move = slotMoveUnderWay { future.learn(move.result) }
+        return future
+    }
+
+    /// Those under way included.
+    package var slotsToMove: Int { (slotMoveUnderWay?.run.slots.count ?? 0) + slotPlanner(slotsAfterMove).slotsToMove }
+
+    /// The first of the moves that follow the one under way.
+    package var plannedSlotMoves: [SlotMove] { slotPlanner(slotsAfterMove).moves(limit: Self.shownSlotMoves) }
+
+    /// The table with the next move of slots begun, or the last one struck out; nil if it stays as it is.
+    package func afterNextSlotMove() -> PlacementTable? {
+        guard slotMoveUnderWay == nil else { return nil }
+        var next = table
+        next.slotMove = nil
+        // While groups are being added, slots would move twice.
+        if !table.isPaused, table.counts.serving == table.counts.total, let move = slotPlanner(slots).nextMove,
+            directory.leader(of: move.run.group) != nil, directory.leader(of: move.target) != nil
+        {
+            next.slotMove = move
+        }
+        return next.slotMove == table.slotMove ? nil : next
+    }
+
+    /// Drained groups without slots: they retire when their last instance has ended.
+    package var retiringGroups: [GroupID] {
+        let draining = table.drainedGroups.subtracting(table.retiredGroups)
+        guard !draining.isEmpty else { return [] }
+        let shares = slots.shares
+        return draining.filter { shares[$0] == nil && slotMoveUnderWay?.target != $0 }.sorted()
+    }
+
+    /// Has a group take no new instances and give up its slots, for good.
+    package mutating func drain(group: GroupID) throws(PlacementRefusal) {
+        guard group.rawValue != 1 else {
+            throw PlacementRefusal(
+                "Expected a group from 2 on, but got group 1, which keeps schedules, objects and batch operations and "
+                    + "cannot be drained"
+            )
+        }
+        guard table[group] != nil, Int(group.rawValue) <= table.counts.serving else {
+            throw PlacementRefusal(
+                "Expected a group that serves, but got \(group); 'thalweg cluster groups list' shows them"
+            )
+        }
+        table.drainedGroups.insert(group)
+    }
+}

@@ -1,0 +1,58 @@
+package import Identifiers
+import Records
+
+extension EngineCommands {
+    static let slots: [any CommandKind.Type] = [Command.MoveSlots.self, Command.RetireGroup.self]
+}
+
+/// What the leader of group 0 asks of a group, again and again until it has happened.
+extension Command {
+    /// Has a group begin to give slots away. It does nothing if it has begun, or does not serve them in that epoch.
+    package static func moveSlots(_ move: SlotMove) -> Command { Command(MoveSlots(move: move)) }
+
+    /// Refused while the group has slots or running instances.
+    package static func retireGroup(_ group: GroupID) -> Command { Command(RetireGroup(group: group)) }
+
+    struct MoveSlots: Hashable, Sendable {
+        var move = SlotMoveRecord.blank.move
+    }
+
+    struct RetireGroup: Hashable, Sendable {
+        var group: GroupID = 0
+    }
+}
+
+extension Command.MoveSlots: EngineCommand, FieldCoded {
+    static let number: UInt8 = 126
+    static let name = "MOVE_SLOTS"
+    static let blank = Self()
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("move", &move)
+    }
+
+    var group: GroupID { move.run.group }
+    var culprit: Culprit { .command(.command, name: "the move of slots to group \(move.target)") }
+
+    func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
+        try execution.beginMove(move)
+        return .done
+    }
+}
+
+extension Command.RetireGroup: EngineCommand, FieldCoded {
+    static let number: UInt8 = 127
+    static let name = "RETIRE_GROUP"
+    static let blank = Self()
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("groupId", &group)
+    }
+
+    var culprit: Culprit { .command(.command, name: "the retirement of group \(group)") }
+
+    func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
+        try execution.retire()
+        return .done
+    }
+}

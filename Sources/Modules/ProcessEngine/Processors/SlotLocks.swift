@@ -1,0 +1,68 @@
+import Identifiers
+import Records
+
+/// Names that only one running instance of a process may have: the correlation key that started it, and a unique
+/// business id. The group of the name's slot knows its own instances, and has a row for each of the others.
+extension Execution {
+    /// What an instance holds while it runs as an instance of this process.
+    private func locks(of instance: ProcessInstanceRecord, as processID: String) -> [SlotLockRecord] {
+        func lock(_ kind: SlotLockRecord.Kind, _ name: String) -> SlotLockRecord {
+            SlotLockRecord(
+                kind: kind,
+                name: name,
+                processID: processID,
+                tenantID: instance.tenantID,
+                holder: instance.key
+            )
+        }
+        var found: [SlotLockRecord] = []
+        if let name = instance.startCorrelationKey { found.append(lock(.start, name)) }
+        if let name = instance.businessID, instance.parentInstanceKey == nil { found.append(lock(.businessID, name)) }
+        return found
+    }
+
+    func heldLocks(of instance: ProcessInstanceRecord) throws -> [SlotLockRecord] {
+        guard instance.state == .active, instance.mayHoldLocks,
+            let definition = try state.definition(instance.definitionKey)
+        else { return [] }
+        return locks(of: instance, as: definition.processID)
+    }
+
+    /// Says that an instance has begun to run under its names.
+    func takeLocks(of instance: ProcessInstanceRecord) throws {
+        guard instance.mayHoldLocks, try hasSlots() else { return }
+        let processID = try process(instance.definitionKey).definition.processID
+        for lock in locks(of: instance, as: processID) { try tellSlot(.lock(lock, isHeld: true)) }
+    }
+
+    /// Says that an instance runs no more under its names, so that the next buffered message may start another.
+    func releaseLocks(of instance: ProcessInstanceRecord) throws {
+        guard instance.mayHoldLocks, try instance.startCorrelationKey != nil || hasSlots() else { return }
+        let processID = try process(instance.definitionKey).definition.processID
+        for lock in locks(of: instance, as: processID) { try tellSlot(.lock(lock, isHeld: false)) }
+    }
+
+    /// The instance in another group that holds a name.
+    func remoteHolder(_ kind: SlotLockRecord.Kind, _ name: String, processID: String, tenantID: String) throws -> Key? {
+        guard try hasSlots() else { return nil }
+        let values: [IndexValue] = [.text(name), .text(processID), .text(tenantID), .integer(Int64(kind.rawValue))]
+        return try state.rows(SlotLockRecord.self).scan(SlotLockRecord.named, values, limit: 1).first?.holder
+    }
+
+    /// Adds or removes the row of a lock.
+    func keep(_ lock: SlotLockRecord, isHeld: Bool) throws {
+        guard lock.holder.group != group else { return }
+        let rows = try state.rows(SlotLockRecord.self).scan(SlotLockRecord.held, [.key(lock.holder)])
+        if let known = rows.first(where: { $0.isSameLock(as: lock) }) {
+            if !isHeld { try emit(SlotLockRemoved(known.key)) }
+        } else if isHeld {
+            var row = lock
+            row.key = newKey()
+            try emit(SlotLockAdded(row))
+        }
+    }
+}
+
+extension ProcessInstanceRecord {
+    fileprivate var mayHoldLocks: Bool { startCorrelationKey != nil || businessID != nil }
+}

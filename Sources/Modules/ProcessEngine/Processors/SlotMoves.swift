@@ -1,0 +1,251 @@
+import Identifiers
+import Records
+
+/// How a group gives slots to another (`docs/internals/groups.md`, decision 182). It goes on serving them while it
+/// copies their rows, and sends every change of what it has copied right behind. So nothing is left when the copying
+/// ends, and the slots change hands with one small transfer.
+extension Execution {
+    private static var pageSize: Int { 32 }
+
+    /// What one step may look at.
+    private struct Budget {
+        var rows: Int
+        var bytes: Int
+        var isUntouched = true
+
+        /// The first row of a step is taken however large it is.
+        mutating func take(_ row: some Record) -> Bool {
+            var writer = ByteWriter()
+            row.write(to: &writer)
+            guard isUntouched || (rows > 0 && writer.bytes.count <= bytes) else { return false }
+            rows -= 1
+            bytes -= writer.bytes.count
+            isUntouched = false
+            return true
+        }
+    }
+
+    // MARK: Where the slots are
+
+    func beginMove(_ move: SlotMove) throws {
+        guard try slotCache.contents(of: state).move == nil else { return try continueMove() }
+        guard move.run.group == group, try slotTable()?.holds(move.run) ?? false else { return }
+        try advance(SlotMoveRecord(move))
+    }
+
+    /// Takes the next step, if the target has the last one.
+    func continueMove() throws {
+        guard let record = try slotCache.contents(of: state).move,
+            try state.outboxRecord(targetGroup: record.move.target, sequence: record.sequence) == nil
+        else { return }
+        try advance(record)
+    }
+
+    private func advance(_ present: SlotMoveRecord) throws {
+        var record = present
+        let move = record.move
+        var budget = Budget(rows: environment.limits.slotRowsPerStep, bytes: environment.limits.slotBytesPerStep)
+        var changes: [SlotChange] = []
+        while record.isCopying == present.isCopying, try goThroughTable(&record, &budget, &changes) {
+            guard let next = SlotMoveRecord.Phase(rawValue: record.phase.rawValue + 1) else {
+                try changeSlots(by: SlotMoveEnded(record.id))
+                // Only now may the slots come back: no old row of theirs is left.
+                return try tell(EngineGroups.cluster, .slots(.moved(move.result)))
+            }
+            record.phase = next
+            record.cursor = Key(0)
+        }
+        // Even without rows: its acknowledgement sets the pace.
+        try tell(move.target, .slots(.copy(changes)))
+        if record.isCopying != present.isCopying {
+            try changeSlots(by: SlotsAssigned(move.result))
+            try tell(move.target, .slots(.handOver(move.result)))
+        }
+        record.sequence = try state.lastSequence(sentTo: move.target)
+        try changeSlots(by: SlotMoveAdvanced(record))
+    }
+
+    /// Copies or clears what belongs to the slots in the table of the phase.
+    ///
+    /// - Returns: whether its end was reached.
+    private func goThroughTable(
+        _ record: inout SlotMoveRecord,
+        _ budget: inout Budget,
+        _ changes: inout [SlotChange]
+    ) throws -> Bool {
+        let run = record.move.run
+        switch record.phase {
+        case .copyingMessages:
+            return try visit(MessageRecord.self, &record.cursor, &budget) { row in
+                if run.contains(row.slot) { changes.append(try copyOfMessage(row)) }
+            }
+        case .copyingSubscriptions:
+            return try visit(SubscriptionRecord.self, &record.cursor, &budget) { row in
+                let waiter = RemoteSubscriptionRecord(row)
+                if run.contains(waiter.slot) { changes.append(.waits(waiter, isNew: false)) }
+            }
+        case .copyingRemoteSubscriptions:
+            return try visit(RemoteSubscriptionRecord.self, &record.cursor, &budget) { row in
+                if run.contains(row.slot) { changes.append(.waits(row, isNew: false)) }
+            }
+        case .copyingInstanceLocks:
+            return try visit(ProcessInstanceRecord.self, &record.cursor, &budget) { row in
+                for lock in try heldLocks(of: row) where run.contains(lock.slot) {
+                    changes.append(.lock(lock, isHeld: true))
+                }
+            }
+        case .copyingRemoteLocks:
+            return try visit(SlotLockRecord.self, &record.cursor, &budget) { row in
+                if run.contains(row.slot) { changes.append(.lock(row, isHeld: true)) }
+            }
+        case .copyingReceipts:
+            return try visit(ClientReceiptRecord.self, &record.cursor, &budget) { row in
+                if let change = row.change, run.contains(change.slot) { changes.append(change) }
+            }
+        case .clearingMessages:
+            return try visit(MessageRecord.self, &record.cursor, &budget) { row in
+                if run.contains(row.slot) { try emit(MessageRemoved(row.key)) }
+            }
+        case .clearingRemoteSubscriptions:
+            return try visit(RemoteSubscriptionRecord.self, &record.cursor, &budget) { row in
+                if run.contains(row.slot) { try emit(RemoteSubscriptionClosed(row.key)) }
+            }
+        case .clearingRemoteLocks:
+            return try visit(SlotLockRecord.self, &record.cursor, &budget) { row in
+                if run.contains(row.slot) { try emit(SlotLockRemoved(row.key)) }
+            }
+        }
+    }
+
+    /// No index leads from a slot to its rows, for a group that is alone would have to keep it, too.
+    private func visit<Row: Record>(
+        _ type: Row.Type,
+        _ cursor: inout Key,
+        _ budget: inout Budget,
+        _ body: (Row) throws -> Void
+    ) throws -> Bool where Row.ID == Key {
+        while true {
+            let page = try state.rows(type).scan(after: cursor, limit: Self.pageSize)
+            for row in page {
+                guard budget.take(row) else { return false }
+                try body(row)
+                cursor = row.id
+            }
+            if page.count < Self.pageSize { return true }
+        }
+    }
+
+    /// The target gives a message a key of its own, which no longer says which start events came after it.
+    private func copyOfMessage(_ message: MessageRecord) throws -> SlotChange {
+        var copied = message
+        copied.publishedKey = message.firstKey
+        copied.variables = VariableDocument()
+        for start in try state.startSubscriptions(messageName: message.name, tenantID: message.tenantID)
+        where start.key > message.key && !copied.isOlder(thanStartOf: start.processID) {
+            copied.laterProcessIDs.append(start.processID)
+        }
+        return .message(copied)
+    }
+
+    /// The move that is copying a slot, if there is one.
+    func copyingMove(of slot: @autoclosure () -> Slot) throws -> SlotMoveRecord? {
+        guard let record = try slotCache.contents(of: state).move, record.isCopying, record.move.run.contains(slot())
+        else { return nil }
+        return record
+    }
+
+    /// Passes a change on if its slot is being copied.
+    ///
+    /// - Parameter row: for rows whose order matters. One that the copying has yet to reach waits for its turn.
+    func mirror(_ change: SlotChange, row: (key: Key, phase: SlotMoveRecord.Phase)? = nil) throws {
+        guard let record = try copyingMove(of: change.slot) else { return }
+        if let row, !record.hasPassed(row.key, in: row.phase) { return }
+        try tell(record.move.target, .slots(.copy([change])))
+    }
+
+    /// The same for a kept message. That one is removed needs no word: it has expired, and so will its copy.
+    func mirrorMessage(_ message: MessageRecord) throws {
+        guard try copyingMove(of: message.slot) != nil, let kept = try state.message(message.key) else { return }
+        try mirror(try copyOfMessage(kept), row: (kept.key, .copyingMessages))
+    }
+
+    // MARK: Where they go
+
+    /// Keeps a copied row. Nothing looks at it before its slot is handed over.
+    func keep(_ change: SlotChange) throws {
+        switch change {
+        case .message(let message): try keep(message)
+        case .waits(let waiter, _):
+            if waiter.subscriptionKey.group != group { try openRemote(waiter, isNew: false) }
+        case .waitsNoMore(let key, _): try closeRemote(key)
+        case .lock(let lock, let isHeld): try keep(lock, isHeld: isHeld)
+        case .receipt(let event, _): try keep(event.request)
+        // Nothing of it is a row.
+        case .returned: break
+        }
+    }
+
+    /// Copies arrive oldest first, so the keys that they get here are their order in time again.
+    private func keep(_ message: MessageRecord) throws {
+        var row = message
+        if let known = try state.message(publishedAs: message.firstKey) {
+            row.key = known.key
+            return try emit(MessageCopied(row))
+        }
+        if let id = message.messageID,
+            let expired = try state.bufferedMessage(
+                name: message.name,
+                correlationKey: message.correlationKey,
+                messageID: id,
+                tenantID: message.tenantID
+            )
+        {
+            // By the other group's time its id was free again.
+            try emit(MessageRemoved(expired.key))
+        }
+        row.key = newKey()
+        try emit(MessageCopied(row))
+    }
+
+    /// Keeps the receipt of an idempotency key, unless the one that is here says more.
+    func keep(_ answered: AnsweredRequest) throws {
+        if let known = try state.answeredRequest(answered.id) {
+            guard known.commandHash == answered.commandHash, answered.receipt.supersedes(known.receipt) else { return }
+        }
+        var row = answered
+        row.answeredAt = now
+        try emit(RequestAnswered(row))
+    }
+
+    // MARK: Retirement
+
+    func retire() throws {
+        let known = try slotCache.contents(of: state)
+        guard let table = known.table, group != EngineGroups.instances, group != EngineGroups.cluster else {
+            throw Rejection(.invalidArgument, "Expected a group from 2 on to retire, but got group \(group)")
+        }
+        guard !table.isRetired else { return }
+        guard known.move == nil, table.slots.shares[group] == nil else {
+            throw Rejection(.invalidState, "Expected a group without slots, but group \(group) still has some")
+        }
+        var last = Key(0)
+        // Few have ended and are still here.
+        while let instance = try state.rows(ProcessInstanceRecord.self).scan(after: last, limit: 1).first {
+            guard instance.state != .active else {
+                throw Rejection(.invalidState, "Expected no running instance, but \(instance.key) runs")
+            }
+            last = instance.key
+        }
+        try changeSlots(by: GroupRetired(group: group))
+    }
+}
+
+extension ClientReceiptRecord {
+    /// Nil for a receipt that follows no slot. A group that is alone does not write down the slot of a key.
+    fileprivate var change: SlotChange? {
+        let request = RequestID.client(tenantID: tenantID, key: idempotencyKey)
+        guard let slot = receipt.slot ?? (receipt.instance == nil ? nil : request.slot) else { return nil }
+        let answered = AnsweredRequest(id: request, commandHash: commandHash, receipt: receipt, answeredAt: answeredAt)
+        return .receipt(RequestAnswered(answered), slot)
+    }
+}

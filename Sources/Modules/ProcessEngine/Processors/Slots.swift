@@ -1,0 +1,162 @@
+import Identifiers
+import Records
+
+/// Which slots a group serves, and how it reaches the others (`docs/internals/groups.md`, decision 181).
+extension Execution {
+    /// Nil where there is one group of instances, which serves everything.
+    func slotTable() throws -> SlotTable? { try slotCache.contents(of: state).table?.slots }
+
+    func hasSlots() throws -> Bool { try slotTable() != nil }
+
+    /// Where a slot is, as far as this group knows; nil if it is served here.
+    func elsewhere(_ slot: @autoclosure () -> Slot) throws -> SlotRun? {
+        guard let run = try slotTable()?.run(of: slot()), run.group != group else { return nil }
+        return run
+    }
+
+    /// Emits an event that changes what `SlotCache` holds.
+    func changeSlots(by event: some EventKind) throws {
+        slotCache.noteChange()
+        try emit(event)
+    }
+
+    // MARK: Requests
+
+    /// Executes a request if its slot is served here, and redirects it if not. The receipt of an idempotency key says
+    /// which slot it has to follow.
+    func execute(
+        _ command: some CommandKind,
+        as request: RequestID,
+        in slot: @autoclosure () -> Slot,
+        _ body: () throws -> Answer?
+    ) throws -> Answer? {
+        if let run = try elsewhere(slot()) { return redirect(request, to: run.group) }
+        let answer = try body()
+        guard request.lane == .client, let plain = transaction.receipt ?? answer?.receipt else { return answer }
+        let home = slot()
+        let receipt = plain.following(home)
+        transaction.receipt = receipt
+        if try copyingMove(of: home) != nil {
+            let hash = CommandHash.of(Command(command))
+            let answered = AnsweredRequest(id: request, commandHash: hash, receipt: receipt, answeredAt: now)
+            try mirror(.receipt(RequestAnswered(answered), home))
+        }
+        return answer
+    }
+
+    /// A creation belongs to the slot of its business id, or else of its idempotency key.
+    func create(_ command: Command.CreateInstance, as request: RequestID) throws -> Answer? {
+        // Schedules start their instances where they are.
+        if request.lane == .local { return try process(command, request: request) }
+        var slot = command.slot
+        if slot == nil, try hasSlots() { slot = request.slot }
+        if let slot { return try execute(command, as: request, in: slot) { try process(command, request: request) } }
+        if try slotCache.contents(of: state).table?.isRetired ?? false {
+            return redirect(request, to: EngineGroups.instances)
+        }
+        return try process(command, request: request)
+    }
+
+    /// The gateway gives a redirected request a new number. So the old one gets a receipt: a copy of it that is still
+    /// on its way must not be executed should the slot be here by then. An idempotency key stays what it is.
+    private func redirect(_ request: RequestID, to target: GroupID) -> Answer {
+        if request.lane != .client { transaction.receipt = .redirection(to: target) }
+        return .content(Answer.Redirection(to: target))
+    }
+
+    // MARK: Telling a slot
+
+    /// - Returns: false if the slot is served here, so that nothing was sent.
+    func sendToSlot(_ change: SlotChange) throws -> Bool {
+        guard let run = try elsewhere(change.slot) else { return false }
+        try tell(run.group, .slots(.change(change, epoch: run.epoch)))
+        return true
+    }
+
+    /// Makes a change in its slot, wherever that is.
+    func tellSlot(_ change: SlotChange, mayAct: Bool = true) throws {
+        if try !sendToSlot(change) { try take(change, mayAct: mayAct) }
+    }
+
+    /// Takes over what another group says about slots.
+    ///
+    /// - Parameter mayAct: false for what ended the server: then no instance starts or goes on because of it.
+    /// - Returns: false if it has overtaken the hand-over of its slot to this group. It will be sent again.
+    func takeOver(_ transfer: SlotTransfer, from source: GroupID, mayAct: Bool) throws -> Bool {
+        func known(_ change: SlotChange) throws -> SlotRun {
+            try (slotTable() ?? SlotTableRecord.blank.slots).run(of: change.slot)
+        }
+        switch transfer {
+        case .change(let change, let epoch):
+            let run = try known(change)
+            guard epoch <= run.epoch else { return false }
+            if epoch == run.epoch, run.group == group {
+                try take(change, mayAct: mayAct)
+            } else {
+                try tell(source, .slots(.bounce(change, run)))
+            }
+        case .bounce(let change, let run):
+            if try run.epoch > known(change).epoch {
+                // Only a hand-over gives this group slots.
+                guard run.group != group else { return false }
+                try changeSlots(by: SlotsAssigned(run))
+            }
+            try tellAgain(change, mayAct: mayAct)
+        case .copy(let changes): for change in changes { try keep(change) }
+        case .handOver(let run), .moved(let run): try changeSlots(by: SlotsAssigned(run))
+        case .watch(let hashes): for hash in hashes { try watch(hash) }
+        case .published(let message):
+            if mayAct { try environment.observer?.messagePublished(message, in: transaction) }
+        }
+        return true
+    }
+
+    /// Later changes may have reached the slot meanwhile, so it is told how things are now, not how they were.
+    private func tellAgain(_ change: SlotChange, mayAct: Bool) throws {
+        switch change {
+        case .waits(let waiter, let isNew):
+            // Its end is a change of its own.
+            guard let subscription = try state.subscription(waiter.subscriptionKey),
+                try !announce(subscription, isNew: isNew), isNew, mayAct,
+                try isRunnable(subscription.processInstanceKey)
+            else { return }
+            try correlateBuffered(subscription.key)
+        case .lock(let lock, _):
+            let held = try state.processInstance(lock.holder).map { try heldLocks(of: $0) } ?? []
+            try tellSlot(.lock(lock, isHeld: held.contains { $0.isSameLock(as: lock) }), mayAct: mayAct)
+        case .message, .waitsNoMore, .receipt, .returned: try tellSlot(change, mayAct: mayAct)
+        }
+    }
+
+    /// Makes a change in a slot that is served here.
+    private func take(_ change: SlotChange, mayAct: Bool) throws {
+        switch change {
+        case .waits(let waiter, let isNew): try openRemote(waiter, isNew: isNew && mayAct)
+        case .waitsNoMore(let key, _):
+            if key.group != group { try closeRemote(key) }
+            try mirror(change)
+        case .lock(let lock, let isHeld):
+            try keep(lock, isHeld: isHeld)
+            try mirror(change)
+            guard lock.kind == .start, !isHeld, mayAct else { return }
+            try startNextBuffered(processID: lock.processID, tenantID: lock.tenantID, correlationKey: lock.name)
+        case .receipt(let event, let slot):
+            // It settles a correlation, unless the request has been executed anew since.
+            let known = try state.answeredRequest(event.request.id)?.receipt.correlation?.message
+            guard known == event.request.receipt.correlation?.message else { return }
+            try keep(event.request)
+            try mirror(.receipt(event, slot))
+        case .returned(let delivery): if mayAct { try offerAgain(delivery) }
+        // Only copies bring messages.
+        case .message: break
+        }
+    }
+}
+
+extension RequestID {
+    /// The slot of an idempotency key; nil for a request without one.
+    var slot: Slot? {
+        guard case .client(let tenantID, let key) = self else { return nil }
+        return Slot(of: key, tenantID: tenantID)
+    }
+}

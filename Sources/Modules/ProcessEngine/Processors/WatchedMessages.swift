@@ -1,0 +1,48 @@
+import Identifiers
+import Records
+
+/// The observer of messages is in the first group of instances, while messages are published in the groups of their
+/// slots. These pass on the few that it wants to hear of (decision 180).
+extension Engine {
+    /// Has the observer hear of messages with this name, whichever group they are published in.
+    package static func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws {
+        let execution = try Execution(transaction)
+        let hash = Slot(of: name, tenantID: tenantID)
+        guard try execution.watch(hash) else { return }
+        for other in try transaction.state.instanceGroups() where other != transaction.group {
+            try execution.tell(other, .slots(.watch([hash])))
+        }
+    }
+}
+
+extension Execution {
+    /// - Returns: whether that is new.
+    @discardableResult
+    func watch(_ hash: Slot) throws -> Bool {
+        guard try !isWatched(hash) else { return false }
+        try emit(NameWatched(WatchedNameRecord(hash)))
+        return true
+    }
+
+    private func isWatched(_ hash: Slot) throws -> Bool {
+        try state.rows(WatchedNameRecord.self).get(WatchedNameRecord(hash).id) != nil
+    }
+
+    func tellObserver(of message: MessageRecord) throws {
+        if group == EngineGroups.instances {
+            try environment.observer?.messagePublished(message, in: transaction)
+        } else if try isWatched(Slot(of: message.name, tenantID: message.tenantID)) {
+            try tell(EngineGroups.instances, .slots(.published(message)))
+        }
+    }
+
+    /// Group 0 says how many groups there are now. New ones learn from the first which names are watched.
+    func takeOver(_ counts: GroupCounts) throws {
+        let known = try group == EngineGroups.instances ? state.instanceGroups().count : counts.total
+        try changeSlots(by: LayoutChanged(ClusterLayoutRecord(version: 0, counts: counts)))
+        guard known < counts.total else { return }
+        let hashes = try state.rows(WatchedNameRecord.self).scan(limit: Slot.count).compactMap(\.slot)
+        guard !hashes.isEmpty else { return }
+        for added in GroupCounts.groups(counts.total).dropFirst(known) { try tell(added, .slots(.watch(hashes))) }
+    }
+}

@@ -1,0 +1,155 @@
+package import Records
+
+/// What groups tell each other about slots (`docs/internals/groups.md`).
+package enum SlotTransfer: Hashable, Sendable {
+    /// For the group that serves the change's slot in this epoch.
+    case change(SlotChange, epoch: Int64)
+    /// A change comes back: its slot has moved there.
+    case bounce(SlotChange, SlotRun)
+    /// Rows of slots that are on their way to the receiver. The outbox keeps messages without their variables.
+    case copy([SlotChange])
+    /// The receiver has all rows of these slots, and serves them from now on.
+    case handOver(SlotRun)
+    /// For group 0: a move is over.
+    case moved(SlotRun)
+    /// The first group of instances wants to hear of messages whose names have these hashes.
+    case watch([Slot])
+    /// Such a message was published.
+    case published(MessageRecord)
+}
+
+/// Something new about what a slot holds.
+package enum SlotChange: Hashable, Sendable {
+    /// A kept message is like this now.
+    case message(MessageRecord)
+    /// Somebody waits for a message; `isNew` says whether for one that is kept, too.
+    case waits(RemoteSubscriptionRecord, isNew: Bool)
+    /// The subscription with this key has ended.
+    case waitsNoMore(Key, Slot)
+    case lock(SlotLockRecord, isHeld: Bool)
+    /// What a request with an idempotency key came to.
+    case receipt(RequestAnswered, Slot)
+    /// A message has found nobody, and the group that sent it has given its slot away since.
+    case returned(MessageDeliveryRecord)
+
+    var slot: Slot {
+        switch self {
+        case .message(let message): message.slot
+        case .waits(let subscription, _): subscription.slot
+        case .waitsNoMore(_, let slot), .receipt(_, let slot): slot
+        case .lock(let lock, _): lock.slot
+        case .returned(let delivery): Slot(of: delivery.correlationKey, tenantID: delivery.tenantID)
+        }
+    }
+
+    var heldBytes: Int {
+        switch self {
+        case .message(let message): message.variables.heldBytes
+        case .returned(let delivery): delivery.variables.heldBytes
+        case .waits, .waitsNoMore, .lock, .receipt: 0
+        }
+    }
+}
+
+extension SlotTransfer {
+    var heldBytes: Int {
+        switch self {
+        case .change(let change, _), .bounce(let change, _): change.heldBytes
+        case .copy(let changes): changes.reduce(0) { $0 + $1.heldBytes }
+        case .published(let message): message.variables.heldBytes
+        case .handOver, .moved, .watch: 0
+        }
+    }
+}
+
+extension Transfer {
+    /// As it is sent. Copies of messages get their variables only now: with them in the outbox, too, a large message
+    /// would not fit into one entry while its slot moves. One that is gone has expired, and is left out.
+    func withVariables(from state: any GroupState) throws -> Transfer {
+        guard case .slots(.copy(let changes)) = self else { return self }
+        let complete = try changes.compactMap { change -> SlotChange? in
+            guard case .message(var message) = change else { return change }
+            guard let kept = try state.message(message.key) else { return nil }
+            message.variables = kept.variables
+            return SlotChange.message(message)
+        }
+        return .slots(.copy(complete))
+    }
+}
+
+// MARK: Their forms
+
+extension SlotTransfer: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .change(let change, let epoch):
+            writer.writeCase(0, change)
+            writer.write(epoch)
+        case .bounce(let change, let run):
+            writer.writeCase(1, change)
+            run.write(to: &writer)
+        case .copy(let changes):
+            writer.write(UInt8(2))
+            writer.write(list: changes)
+        case .handOver(let run): writer.writeCase(3, run)
+        case .moved(let run): writer.writeCase(4, run)
+        case .watch(let hashes):
+            writer.write(UInt8(5))
+            writer.write(list: hashes)
+        case .published(let message): writer.writeCase(6, message)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        switch try reader.byte() {
+        case 0: self = .change(try SlotChange(from: &reader), epoch: try reader.int64())
+        case 1: self = .bounce(try SlotChange(from: &reader), try SlotRun(from: &reader))
+        case 2: self = .copy(try reader.list { try SlotChange(from: &$0) })
+        case 3: self = .handOver(try SlotRun(from: &reader))
+        case 4: self = .moved(try SlotRun(from: &reader))
+        case 5: self = .watch(try reader.list { try Slot(from: &$0) })
+        case 6: self = .published(try MessageRecord(from: &reader))
+        case let other: throw DecodingFailure("Expected a transfer about slots of kind 0 to 6, but got \(other)")
+        }
+    }
+}
+
+extension SlotChange: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .message(let message): writer.writeCase(0, message)
+        case .waits(let subscription, let isNew):
+            writer.writeCase(1, subscription)
+            writer.write(isNew)
+        case .waitsNoMore(let key, let slot):
+            writer.writeCase(2, key)
+            slot.write(to: &writer)
+        case .lock(let lock, let isHeld):
+            writer.writeCase(3, lock)
+            writer.write(isHeld)
+        case .receipt(let event, let slot):
+            writer.writeCase(4, event)
+            slot.write(to: &writer)
+        case .returned(let delivery): writer.writeCase(5, delivery)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        switch try reader.byte() {
+        case 0: self = .message(try MessageRecord(from: &reader))
+        case 1: self = .waits(try RemoteSubscriptionRecord(from: &reader), isNew: try reader.bool())
+        case 2: self = .waitsNoMore(try reader.key(), try Slot(from: &reader))
+        case 3: self = .lock(try SlotLockRecord(from: &reader), isHeld: try reader.bool())
+        case 4: self = .receipt(try RequestAnswered(from: &reader), try Slot(from: &reader))
+        case 5: self = .returned(try MessageDeliveryRecord(from: &reader))
+        case let other: throw DecodingFailure("Expected a change of a slot of kind 0 to 5, but got \(other)")
+        }
+    }
+}
+
+extension ByteWriter {
+    fileprivate mutating func writeCase(_ kind: UInt8, _ value: some BinaryCodable) {
+        write(kind)
+        value.write(to: &self)
+    }
+}
