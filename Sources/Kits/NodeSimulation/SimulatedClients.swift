@@ -246,7 +246,7 @@ final class SimulatedClients {
             case .refused, .unknown: break
             }
         }
-        // Without a name the group is chosen that has the least to do, and nobody can ask again.
+        // Without a name nobody can ask again.
         if self.world.options.instanceGroups > 1, name.hasPrefix("b"), self.world.random.next(below: 4) > 0 {
             self.once(command, noteOutcome)
         } else {

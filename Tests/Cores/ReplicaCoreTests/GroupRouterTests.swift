@@ -47,6 +47,24 @@ import Testing
         }
     }
 
+    @Test func `messages and business ids follow their slot, and a drained group gets no new instances`() {
+        let router = Router()
+        let commands: [Command] = [
+            .publishMessage(.init(name: "m", correlationKey: "a")),
+            .correlateMessage(.init(name: "n", correlationKey: "a")),
+            .createInstance(.init(definition: .processID("order", version: nil), businessID: "a")),
+        ]
+        #expect(commands.allSatisfy { router.route($0, key: "d") == .to(3) })
+
+        var slots = SlotTable(founded: 3)
+        slots.learn(SlotRun(slots.runs[2].slots, group: 2, epoch: 1))
+        router.router.follow(slots, drained: [3])
+
+        #expect(commands.allSatisfy { router.route($0) == .to(2) })
+        #expect(router.route(create, key: "a") == .to(2))
+        #expect(router.spread(4, create).sorted() == [1, 1, 2, 2])
+    }
+
     @Test func `what has a key goes to its group, and unknown keys to the first`() {
         let router = Router()
         func route(_ key: Key) -> GroupRouter.Route { router.route(.cancelInstance(key)) }

@@ -41,6 +41,7 @@ import Testing
             ("move", #"{"group":2,"from":1,"to":4}"#, 204), ("move", #"{"group":0,"from":1,"to":4}"#, 400),
             ("drain", #"{"nodeId":4,"isDraining":false}"#, 204), ("drain", "{}", 400),
             ("balance", #"{"replicationFactor":5}"#, 204), ("pause", "{}", 204),
+            ("drain-group", #"{"group":3}"#, 204), ("drain-group", "{}", 400),
         ]
         let gateway = ScriptedGateway()
         try await withAPI(gateway) { client async throws in
@@ -51,7 +52,7 @@ import Testing
         }
         let changes: [PlacementChange] = [
             .grow(total: 6), .move(2, from: NodeID(1), to: NodeID(4)), .drain(NodeID(4), isOn: false),
-            .balance(replicationFactor: 5, replaceAfterMilliseconds: nil), .pause(isOn: true),
+            .balance(replicationFactor: 5, replaceAfterMilliseconds: nil), .pause(isOn: true), .drainGroup(3),
         ]
         #expect(gateway.wishes == changes.map { .place($0) })
     }

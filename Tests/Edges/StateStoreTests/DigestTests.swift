@@ -459,6 +459,12 @@ private func fillForGroups(_ state: SQLiteState) throws {
     )
     try state.insert(GroupPlacementRecord(group: 3, state: .draining))
     try state.insert(ClusterLayoutRecord(version: 7, counts: GroupCounts(founded: 3), content: [1, 2]))
+    try state.insert(SlotTableRecord(SlotTable(founded: 3)))
+    try state.insert(SlotMoveRecord(SlotMove(SlotRun(5..<900, group: 2, epoch: 3), to: 4)))
+    try state.insert(
+        SlotLockRecord(key: Sample.key(122), name: "c", processID: "p", tenantID: "t", holder: Sample.key(123))
+    )
+    try state.insert(WatchedNameRecord(Slot(of: "m", tenantID: "t")))
 }
 
 /// Random entries that touch only instances which have not ended, as an engine's do.

@@ -208,17 +208,4 @@ import Testing
             _ = try engine.create(creation("service-task"))
         }
     }
-
-    @Test func `unique business ids and several groups refuse each other`() throws {
-        let several = try SeveralGroups(2)
-        #expect(throws: Rejection.self) { try several.send(uniqueness(true), to: 0) }
-
-        let growing = try SeveralGroups(2, founded: 1)
-        try growing.send(uniqueness(true), to: 0)
-        var counts = GroupCounts(founded: 1)
-        counts.total = 2
-        #expect(throws: Rejection.self) {
-            try growing.send(.changeLayout(ClusterLayoutRecord(version: 1, counts: counts)), to: 0)
-        }
-    }
 }

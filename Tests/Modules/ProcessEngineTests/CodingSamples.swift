@@ -399,7 +399,7 @@ enum CodingSamples {
     )
 
     static let events: [(name: String, event: Event)] =
-        (instructions + kinds + batches + deliveries + schedules + runnerEvents + objectEvents).map {
+        (instructions + kinds + batches + deliveries + schedules + runnerEvents + objectEvents + slotEvents).map {
             ($0.name, Event($0.event))
         }
 

@@ -5,12 +5,12 @@ import Records
 import StateStore
 import Testing
 
-/// Messages are kept in group 1; who waits for them may be in any group.
+/// The slot of these messages is in group 1; who waits for them may be in any group.
 @Suite struct RemoteMessageTests {
     private let publication = Command.publishMessage(
-        .init(name: "go", correlationKey: "k", timeToLiveMilliseconds: 60_000)
+        .init(name: "go", correlationKey: "d", timeToLiveMilliseconds: 60_000)
     )
-    private let correlation = Command.correlateMessage(.init(name: "go", correlationKey: "k"))
+    private let correlation = Command.correlateMessage(.init(name: "go", correlationKey: "d"))
 
     private func ready(_ count: Int = 3) throws -> SeveralGroups {
         let cluster = try SeveralGroups(count)

@@ -10,11 +10,13 @@ final class SeveralGroups {
     var underWay: [(command: InternalCommand, to: GroupID)] = []
     private(set) var answers: [(request: RequestID, answer: Answer)] = []
     private(set) var now: GroupTime = 1_800_000_000_000
-    private var requestCount = 0
+    let environment: EngineEnvironment
+    private var requestCount: UInt64 = 0
 
     /// - Parameter founded: how many of them the cluster knows at first; nil for all.
-    init(_ count: Int, founded: Int? = nil) throws {
-        let environment = EngineEnvironment(modelReader: TestModelReader())
+    init(_ count: Int, founded: Int? = nil, limits: EngineLimits = EngineLimits()) throws {
+        let environment = EngineEnvironment(modelReader: TestModelReader(), limits: limits)
+        self.environment = environment
         groups = try (0...UInt32(count)).map { try EngineGroup(GroupID($0), environment: environment) }
         for group in groups {
             try group.state.begin()
@@ -27,7 +29,8 @@ final class SeveralGroups {
     @discardableResult
     func send(_ command: Command, to group: Int, key: String? = nil) throws -> Answer? {
         requestCount += 1
-        let request = RequestedCommand(id: .client(key ?? "r-\(requestCount)"), command: command)
+        let numbered = RequestID.gateway(GatewayID(.commands, incarnation: 1), sequence: requestCount)
+        let request = RequestedCommand(id: key.map { RequestID.client($0) } ?? numbered, command: command)
         return try run(.client(request), in: group).answer
     }
 
@@ -112,7 +115,7 @@ final class SeveralGroups {
     func create(
         _ processID: String,
         in group: Int,
-        _ values: [(name: String, value: String)] = [("key", "\"k\"")]
+        _ values: [(name: String, value: String)] = [("key", "\"d\"")]
     ) throws -> Answer? {
         let variables = VariableDocument(values.map { .init(name: $0.name, value: Array($0.value.utf8)) })
         return try send(

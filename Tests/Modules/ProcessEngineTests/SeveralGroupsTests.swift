@@ -52,16 +52,17 @@ import Testing
         #expect(keys.map { $0?.group } == [1, 2, 3])
     }
 
-    @Test func `one group alone starts instances by itself`() throws {
+    @Test func `one group alone has the timers that start instances, and a message starts one in its slot`() throws {
         let cluster = try SeveralGroups(2)
         _ = try cluster.deploy("timer-start-cycle", "message-start")
         try cluster.deliver()
 
         #expect(try cluster.groups[1].state.nextDueTime() != nil)
         #expect(try cluster.groups[2].state.nextDueTime() == nil)
-        let publication = Command.publishMessage(.init(name: "order placed", correlationKey: "k"))
-        _ = try? cluster.send(publication, to: 2)
-        #expect(try StateDump.count("process_instance", cluster.groups[2].state) == 0)
+        let publication = Command.publishMessage(.init(name: "order", correlationKey: "a"))
+        for group in 1...2 { try cluster.send(publication, to: group) }
+        #expect(try StateDump.count("process_instance", cluster.groups[1].state) == 0)
+        #expect(try StateDump.count("process_instance", cluster.groups[2].state) == 1)
     }
 
     @Test func `a signal reaches all who wait, whichever group they and the thrower are in`() throws {

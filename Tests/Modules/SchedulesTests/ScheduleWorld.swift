@@ -49,6 +49,8 @@ final class TestEngine: RunEngine {
     func cancel(_ instance: Key, in transaction: Transaction) throws {
         try Scheduler.instanceEnded(instance, as: .canceled, in: transaction)
     }
+
+    func watchMessages(named name: String, tenantID: String, in transaction: Transaction) {}
 }
 
 /// Stands for whatever the engine does in a transaction of its own.

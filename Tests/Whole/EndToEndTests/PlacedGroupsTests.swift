@@ -80,7 +80,8 @@ import Testing
             let refused = try await cluster[outsider].send(.get("/v2/process-instances/\(keys.min() ?? "")"))
             #expect(refused.status == 503 && refused.text.contains("group 1 cannot be read"), "\(refused)")
             let partial = try await cluster[outsider].call(.post(Self.search.path + "?consistency=stale", "{}"))
-            #expect(partial.items.count == 4 && partial["page"]["hasMoreTotalItems"].boolValue == true)
+            let inSecondGroup = keys.count { (Int64($0) ?? 0) >> 51 == 2 }
+            #expect(partial.items.count == inSecondGroup && partial["page"]["hasMoreTotalItems"].boolValue == true)
             try await restart(voters, cluster)
 
             let move = "groups move 1 --from \(voters[0]) --to \(outsider)"
@@ -94,11 +95,14 @@ import Testing
         }
     }
 
-    @Test func `a request that is repeated after groups were added gets its first answer`() async throws {
+    @Test func `repeated requests and messages find their way after groups were added and drained`() async throws {
         try await TestCluster.with { cluster in
             try await cluster.start(1, 2, 3)
             try await deploy(at: cluster[1])
             let before = try await create(0..<10, at: cluster[1])
+            try await cluster[1].deploy(Locations.example("message"))
+            try await cluster[1].createWaiters(0..<6)
+            try await cluster[1].publish(6..<12)
 
             try await operate("groups add --total 3 --timeout 30s", cluster, node: 2)
             var after: [String] = []
@@ -106,11 +110,21 @@ import Testing
                 after += try await create(10 + after.count..<11 + after.count, at: cluster[3])
                 return Set(after.map { (Int64($0) ?? 0) >> 51 }) == [1, 2, 3] ? true : nil
             }
+            try await operate("groups drain 3 --no-wait", cluster, node: 1)
+            try await cluster[2].publish(0..<6)
+            try await cluster[3].createWaiters(6..<12)
             try await restart([1, 2, 3], cluster)
+            try await operate("plan --wait 30s", cluster, node: 2)
 
             #expect(try await create(0..<10 + after.count, at: cluster[2]) == before + after)
             let total = try await insist(Self.search, at: cluster[1])["page"]["totalItems"].int64Value
-            #expect(total == Int64(10 + after.count))
+            #expect(total == Int64(22 + after.count))
+            try await cluster[1].finishAll()
+            try await operate("groups drain 3 --timeout 30s", cluster, node: 1)
+            let placement = try await insist(.get("/thalweg/v1/cluster/placement"), at: cluster[1])
+            let groups = placement["groups"].arrayValue ?? []
+            #expect(groups.map { $0["slots"].int64Value } == [8_192, 8_192, 0])
+            #expect(groups.last?.text("state") == "retired" && placement["slotsToMove"].int64Value == 0)
         }
     }
 

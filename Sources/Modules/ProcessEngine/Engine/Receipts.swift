@@ -98,7 +98,8 @@ extension Receipt {
     func following(_ slot: Slot) -> Receipt { Receipt(kind: kind, numbers: numbers + [Int64(slot.number)]) }
 
     var slot: Slot? {
-        let hasSlot = madeKey != nil ? numbers.count == 2 : (instance ?? correlation) != nil && numbers.count == 3
+        let isPair = kind == Kind.instance || kind == Kind.correlation
+        let hasSlot = isPair ? numbers.count == 3 : madeKey != nil && numbers.count == 2
         return hasSlot ? numbers.last.flatMap { Slot(number: Int($0)) } : nil
     }
 

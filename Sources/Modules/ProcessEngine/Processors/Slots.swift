@@ -46,10 +46,12 @@ extension Execution {
 
     /// A creation belongs to the slot of its business id, or else of its idempotency key.
     func create(_ command: Command.CreateInstance, as request: RequestID) throws -> Answer? {
+        let isSpread = try hasSlots()
         // Schedules start their instances where they are.
-        if request.lane == .local { return try process(command, request: request) }
-        var slot = command.slot
-        if slot == nil, try hasSlots() { slot = request.slot }
+        guard request.lane != .local, isSpread || request.lane == .client else {
+            return try process(command, request: request)
+        }
+        let slot = command.slot ?? (isSpread ? request.slot : nil)
         if let slot { return try execute(command, as: request, in: slot) { try process(command, request: request) } }
         if try slotCache.contents(of: state).table?.isRetired ?? false {
             return redirect(request, to: EngineGroups.instances)

@@ -1,4 +1,4 @@
-package import Identifiers
+import Identifiers
 package import Records
 
 /// What a group knows of where slots are: one row, and none in a cluster that never had more than one group of
