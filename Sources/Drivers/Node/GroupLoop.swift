@@ -477,6 +477,8 @@ final class GroupLoop: @unchecked Sendable {
         guard replica.appliedIndex != placementIndex, !replica.hasOpenBatch, replica.damage == nil else { return }
         placementIndex = replica.appliedIndex
         do {
+            // First, so that no table is seen with slots that are older than it.
+            if let slots = try files.state.slotTable()?.slots { connections.placement.adopt(slots: slots) }
             if let layout = try files.state.clusterLayout() { try connections.placement.adopt(layout) }
             let open = try connections.placement.isInUse ? files.state.openLinks() : []
             connections.placement.adopt(open, at: placementIndex)

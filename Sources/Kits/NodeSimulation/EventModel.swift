@@ -43,6 +43,7 @@ struct EventModel {
     private(set) var receipts: [RequestID: Receipt] = [:]
     private(set) var definitions: Set<String> = []
     /// Instances of the process that a timer starts.
+    private var punctualDefinition: Key?
     private var punctualInstances = 0
     /// The client's request whose receipt was the last event: right after it comes who has asked.
     private var unattributed: String?
@@ -77,7 +78,9 @@ struct EventModel {
             report("who asks is in the log: after the receipt of '\(key)' comes \(event)")
         }
         switch event.content {
-        case let event as DefinitionAdded: self.definitions.insert(event.row.processID)
+        case let event as DefinitionAdded:
+            self.definitions.insert(event.row.processID)
+            if event.row.processID == SimulatedModels.punctualID { self.punctualDefinition = event.row.key }
         case let event as InstanceCreated: self.create(event.row, report)
         case let event as InstanceEnded:
             let key = event.key
@@ -143,7 +146,7 @@ struct EventModel {
     private mutating func create(_ record: ProcessInstanceRecord, _ report: (String) -> Void) {
         if self.instances[record.key] != nil { report("instance \(record.key) is created twice") }
         self.instances[record.key] = Instance(businessID: record.businessID, state: .active)
-        if record.processID == SimulatedModels.punctualID { self.punctualInstances += 1 }
+        if record.definitionKey == self.punctualDefinition { self.punctualInstances += 1 }
         guard let businessID = record.businessID else { return }
         if let other = self.instanceByBusinessID[businessID] {
             report("one request made two instances: \(businessID) made \(other) and \(record.key)")
