@@ -114,9 +114,15 @@ extension CodingSamples {
         .receive(.slots(.moved(slotMove.result)), sourceGroup: 2, sequence: 5),
         .receive(.slots(.watch([slot])), sourceGroup: 1, sequence: 6),
         .receive(.slots(.published(message)), sourceGroup: 2, sequence: 7),
-        .receive(.message(key, for: other, variables), sourceGroup: 1, sequence: 3),
-        .receive(.messageTaken(key, by: other), sourceGroup: 2, sequence: 4),
-        .receive(.messageTaken(key, by: nil), sourceGroup: 2, sequence: 5),
+        .receive(
+            .message(
+                .init(deliveryKey: key, subscriptionKey: other, messageKey: key, variables: variables, hasMore: true)
+            ),
+            sourceGroup: 1,
+            sequence: 3
+        ),
+        .receive(.messageTaken(key, by: other, ended: key), sourceGroup: 2, sequence: 4),
+        .receive(.messageTaken(key, by: nil, ended: nil), sourceGroup: 2, sequence: 5),
         .receive(.signal(signal), sourceGroup: 2, sequence: 6),
         .receive(
             .batch(.items([batchItem], of: key, .init(.migrate, definitionKey: other))),

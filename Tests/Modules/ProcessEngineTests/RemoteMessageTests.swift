@@ -54,6 +54,58 @@ import Testing
         #expect(try cluster.groups[1].state.rows(MessageDeliveryRecord.self).scan(limit: 9).isEmpty)
     }
 
+    @Test func `one answer says that a message was taken and that its subscription has ended`() throws {
+        let cluster = try ready()
+        _ = try cluster.create("receive", in: 2)
+        try cluster.settle()
+
+        try cluster.send(publication, to: 1)
+        try cluster.settle()
+
+        #expect(try cluster.groups[2].state.lastSequence(sentTo: 1) == 2)
+        #expect(try cluster.groups[1].state.rows(RemoteSubscriptionRecord.self).scan(limit: 9).isEmpty)
+    }
+
+    /// Once the bytes set the bound, and once the number.
+    @Test(arguments: [(3_000, 1_000), (1 << 20, 2)])
+    func `kept messages reach another group in small entries, and are found there`(bytes: Int, count: Int) throws {
+        var limits = EngineLimits()
+        limits.contentBytesPerCommand = bytes
+        limits.subscriptionsPerMessage = count
+        let cluster = try SeveralGroups(2, limits: limits)
+        _ = try cluster.deploy("boundary-message")
+        try cluster.settle()
+        let value = Array("\"\(String(repeating: "x", count: 1_000))\"".utf8)
+        let variables = VariableDocument([.init(name: "note", value: value)])
+        let information = Command.publishMessage(
+            .init(name: "info", correlationKey: "d", timeToLiveMilliseconds: 60_000, variables: variables)
+        )
+        for _ in 0..<5 { try cluster.send(information, to: 1) }
+        let before = cluster.groups[1].entries.count
+
+        _ = try cluster.create("boundary-message", in: 2)
+        try cluster.settle()
+
+        let published = try cluster.groups[1].state.rows(MessageRecord.self).scan(limit: 9)
+        let correlated = try cluster.groups[2].state.rows(CorrelatedSubscriptionRecord.self).scan(limit: 9)
+        #expect(correlated.count == 5)
+        #expect(correlated.map(\.messageKey) == published.map(\.key))
+        #expect(cluster.groups[1].entries.dropFirst(before).allSatisfy { $0.bytes.count < 3_000 })
+    }
+
+    @Test func `a message that is sent again has its variables`() throws {
+        let cluster = try ready()
+        _ = try cluster.create("receive", in: 2)
+        try cluster.settle()
+        let variables = VariableDocument([.init(name: "note", value: Array("7".utf8))])
+        try cluster.send(.publishMessage(.init(name: "go", correlationKey: "d", variables: variables)), to: 1)
+
+        let state = cluster.groups[1].state
+        let record = try #require(try state.outbox(targetGroup: 2, limit: 1).first)
+        #expect(record.content.heldBytes == 0)
+        #expect(try record.withResources(from: state).content.heldBytes == variables.heldBytes)
+    }
+
     @Test func `a message that finds nobody goes to the next who waits`() throws {
         let cluster = try ready()
         let first = try key(cluster.create("receive", in: 2))

@@ -139,6 +139,33 @@ private func publication(_ name: String, _ key: String, id: String? = nil, value
         #expect(throws: Rejection.self) { try groups.ask(publication("go", "a", id: "0"), key: "other") }
     }
 
+    @Test func `a copy learns that its message was taken, though that has expired before it is told`() throws {
+        let groups = try MovingGroups()
+        for number in 0..<6 { try groups.ask(publication("go", "a"), key: "p\(number)") }
+        try groups.beginMove(of: "a", to: 1)
+        try groups.cluster.deliver(except: 3)
+        _ = try groups.wait(for: "a", in: 3)
+        groups.cluster.underWay = []
+
+        groups.cluster.skip(milliseconds: 60_000)
+        try groups.cluster.doDue(in: 3)
+        try groups.cluster.settle()
+
+        #expect(try groups.kept("go", "a").count == 3, "four were copied, and one of them was taken")
+    }
+
+    @Test func `a server alone creates an instance only in the slot of its business id`() throws {
+        let groups = try MovingGroups(models: "service-task")
+        let creation = Command.createInstance(
+            .init(definition: .processID("service-task", version: nil), businessID: "c")
+        )
+        let id = RequestID.gateway(GatewayID(.local, incarnation: 9), sequence: 1)
+
+        let result = try groups.cluster.run(.client(RequestedCommand(id: id, command: creation)), in: 1)
+
+        #expect(result.answer == Answer.content(Answer.Redirection(to: 2)))
+    }
+
     @Test func `a start lock survives a move, and its release starts the next instance there`() throws {
         let groups = try MovingGroups()
         try groups.ask(publication("order", "c"), key: "first")

@@ -197,11 +197,10 @@ extension Execution {
             case .slots(let content):
                 let mayAct = !isPutAside(sequence, from: sourceGroup)
                 guard try takeOver(content, from: sourceGroup, mayAct: mayAct) else { return }
-            case .message(let delivery, let subscription, let variables):
-                let mayTake = !isPutAside(sequence, from: sourceGroup)
-                try takeMessage(delivery, for: subscription, variables, from: sourceGroup, mayTake: mayTake)
-            case .messageTaken(let delivery, let taker):
-                try messageTaken(delivery, by: taker, mayOffer: !isPutAside(sequence, from: sourceGroup))
+            case .message(let message):
+                try takeMessage(message, from: sourceGroup, mayTake: !isPutAside(sequence, from: sourceGroup))
+            case .messageTaken(let delivery, let taker, let ended):
+                try messageTaken(delivery, by: taker, ended: ended, mayOffer: !isPutAside(sequence, from: sourceGroup))
             case .batch(let content): try takeOver(content)
             case .signal(let signal):
                 if !isPutAside(sequence, from: sourceGroup) { try takeOver(signal, from: sourceGroup) }
@@ -300,15 +299,12 @@ extension OutboxRecord {
     /// As it is sent: with the files its definitions come from, which the state keeps once.
     package func withResources(from state: any GroupState) throws -> OutboxRecord {
         var complete = self
-        if case .slots = content {
-            complete.content = try content.withVariables(from: state)
-            return complete
-        }
+        complete.content = try content.withVariables(from: state)
         if case .files(let files, _) = content {
             complete.content = .files(files, resources: try files.compactMap { try state.resource($0.key) })
             return complete
         }
-        guard case .definitions(let definitions, let resources) = content, resources.isEmpty else { return self }
+        guard case .definitions(let definitions, let resources) = content, resources.isEmpty else { return complete }
         var keys: [Key] = []
         for definition in definitions where !keys.contains(definition.resourceKey) {
             keys.append(definition.resourceKey)

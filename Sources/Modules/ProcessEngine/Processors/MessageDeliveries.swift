@@ -31,19 +31,23 @@ extension Execution {
     /// A message has come for a subscription of this group, which may have ended meanwhile.
     ///
     /// - Parameter mayTake: false for one that ended the server when it was taken.
-    func takeMessage(
-        _ delivery: Key,
-        for key: Key,
-        _ variables: VariableDocument,
-        from keeper: GroupID,
-        mayTake: Bool
-    ) throws {
-        var taker: Key?
-        if mayTake, let subscription = try state.subscription(key), try isRunnable(subscription.processInstanceKey) {
-            taker = subscription.processInstanceKey
-            try trigger(subscription, variables: variables)
-        }
-        try tell(keeper, .messageTaken(delivery, by: taker))
+    func takeMessage(_ sent: MessageTransfer, from keeper: GroupID, mayTake: Bool) throws {
+        guard mayTake, let subscription = try state.subscription(sent.subscriptionKey),
+            try isRunnable(subscription.processInstanceKey)
+        else { return try tell(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil)) }
+        let message = MessageRecord(
+            key: sent.messageKey,
+            name: subscription.messageName,
+            correlationKey: subscription.correlationKey,
+            variables: sent.variables,
+            tenantID: subscription.tenantID
+        )
+        // One transfer says both, unless all else about the subscription takes another link.
+        let endsByAnswer = try subscription.isInterrupting && elsewhere(message.slot)?.group == keeper
+        try trigger(subscription, with: message, tellsSlot: !endsByAnswer)
+        let ended: Key? = endsByAnswer ? subscription.key : nil
+        try tell(keeper, .messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended))
+        if sent.hasMore { enqueue(.resume(event: MessageEvent.number, subscription.key)) }
     }
 
     // MARK: Where the messages are
@@ -57,7 +61,11 @@ extension Execution {
         record.key = newKey()
         try emit(RemoteSubscriptionOpened(record))
         try mirror(.waits(record, isNew: false), row: (record.key, .copyingRemoteSubscriptions))
-        guard isNew else { return }
+        if isNew { try sendKept(to: record) }
+    }
+
+    /// Sends as many kept messages as fit into one entry, and at least one.
+    private func sendKept(to record: RemoteSubscriptionRecord) throws {
         let wanted = SubscriptionRecord(
             messageName: record.messageName,
             correlationKey: record.correlationKey,
@@ -65,9 +73,20 @@ extension Execution {
             isInterrupting: record.isInterrupting,
             tenantID: record.tenantID
         )
-        for message in try keptMessages(for: wanted) {
+        let kept = try keptMessages(for: wanted)
+        var (count, bytes) = (0, 0)
+        for message in kept {
+            var writer = ByteWriter()
+            message.write(to: &writer)
+            bytes += writer.bytes.count
+            guard count == 0 || bytes <= environment.limits.contentBytesPerCommand else { break }
+            count += 1
+        }
+        let isPageFull = !record.isInterrupting && kept.count == environment.limits.subscriptionsPerMessage
+        let hasMore = count < kept.count || isPageFull
+        for (place, message) in kept.prefix(count).enumerated() {
             try markTaken(message, by: record.processID)
-            try send(message, to: record, for: nil)
+            try send(message, to: record, for: nil, hasMore: hasMore && place == count - 1)
         }
     }
 
@@ -79,7 +98,8 @@ extension Execution {
     private func send(
         _ message: MessageRecord,
         to subscription: RemoteSubscriptionRecord,
-        for request: RequestID?
+        for request: RequestID?,
+        hasMore: Bool = false
     ) throws {
         guard let target = subscription.subscriptionKey.group else {
             throw ExecutionFault("Expected a subscription with a group, but got \(subscription.subscriptionKey)")
@@ -96,7 +116,14 @@ extension Execution {
             awaitingRequest: request
         )
         try emit(MessageSent(delivery))
-        try tell(target, .message(delivery.key, for: subscription.subscriptionKey, message.variables))
+        let transfer = MessageTransfer(
+            deliveryKey: delivery.key,
+            subscriptionKey: subscription.subscriptionKey,
+            messageKey: delivery.messageKey,
+            variables: VariableDocument(),
+            hasMore: hasMore
+        )
+        try tell(target, .message(transfer))
     }
 
     /// Sends a message to those who wait in other groups, for each process that has not had it.
@@ -139,9 +166,10 @@ extension Execution {
     /// moved since.
     ///
     /// - Parameter mayOffer: false if offering it to somebody else ended the server.
-    func messageTaken(_ key: Key, by taker: Key?, mayOffer: Bool) throws {
+    func messageTaken(_ key: Key, by taker: Key?, ended: Key?, mayOffer: Bool) throws {
         guard let delivery = try state.rows(MessageDeliveryRecord.self).get(key) else { return }
         try emit(MessageArrived(key))
+        if let ended { try tellSlot(.waitsNoMore(ended, delivery.message.slot)) }
         if let taker { return try answerCorrelation(delivery, with: taker) }
         let refusal = Answer.rejected(.nobodyWaits(for: delivery.message))
         guard mayOffer else { return try giveUpCorrelation(delivery, answering: refusal) }

@@ -231,7 +231,8 @@ extension Execution {
         try mirrorMessage(message)
     }
 
-    private func trigger(_ subscription: SubscriptionRecord, with message: MessageRecord) throws {
+    /// - Parameter tellsSlot: false if the caller sees to it that the slot learns of the subscription's end.
+    func trigger(_ subscription: SubscriptionRecord, with message: MessageRecord, tellsSlot: Bool = true) throws {
         try noteCorrelation(
             of: message,
             to: subscription.elementID,
@@ -239,18 +240,14 @@ extension Execution {
             host: subscription.elementInstanceKey,
             subscription: subscription.key
         )
-        try trigger(subscription, variables: message.variables)
-    }
-
-    func trigger(_ subscription: SubscriptionRecord, variables: VariableDocument) throws {
         if subscription.isInterrupting {
             try emit(SubscriptionClosed(subscription.key))
-            try subscription.hasEnded(in: self)
+            if tellsSlot { try subscription.hasEnded(in: self) }
         }
         try trigger(
             subscription.elementID,
             host: subscription.elementInstanceKey,
-            variables: variables,
+            variables: message.variables,
             part: subscription.key
         )
     }

@@ -47,8 +47,8 @@ extension Execution {
     /// A creation belongs to the slot of its business id, or else of its idempotency key.
     func create(_ command: Command.CreateInstance, as request: RequestID) throws -> Answer? {
         let isSpread = try hasSlots()
-        // Schedules start their instances where they are.
-        guard request.lane != .local, isSpread || request.lane == .client else {
+        // Schedules start their instances where they are. Their lane is also that of all clients of a server alone.
+        guard transaction.request == request, isSpread || request.lane == .client else {
             return try process(command, request: request)
         }
         let slot = command.slot ?? (isSpread ? request.slot : nil)

@@ -28,7 +28,7 @@ extension Transfer: PackedValue {
     package var heldBytes: Int {
         switch self {
         case .definitions(_, let resources), .files(_, let resources): resources.reduce(0) { $0 + $1.content.count }
-        case .message(_, _, let variables): variables.heldBytes
+        case .message(let message): message.variables.heldBytes
         case .signal(let signal): signal.variables.heldBytes
         case .setting(let change): change.contentBytes
         case .slots(let content): content.heldBytes
@@ -53,13 +53,13 @@ extension Transfer: PackedValue {
         case .slots(let content):
             writer.write(UInt8(9))
             content.write(to: &writer)
-        case .message(let delivery, let subscription, let variables):
-            writer.writeStep(4, delivery)
-            writer.write(subscription)
-            writer.write(variables)
-        case .messageTaken(let delivery, let taker):
+        case .message(let message):
+            writer.write(UInt8(4))
+            message.write(to: &writer)
+        case .messageTaken(let delivery, let taker, let ended):
             writer.writeStep(5, delivery)
             writer.write(taker)
+            writer.write(ended)
         case .signal(let signal):
             writer.write(UInt8(6))
             signal.write(to: &writer)
@@ -89,8 +89,8 @@ extension Transfer: PackedValue {
                 resources: try reader.list { try ResourceRecord(from: &$0) }
             )
         case 1: self = .deletion(try reader.key(), at: try reader.groupTime())
-        case 4: self = .message(try reader.key(), for: try reader.key(), try reader.variables())
-        case 5: self = .messageTaken(try reader.key(), by: try reader.optionalKey())
+        case 4: self = .message(try MessageTransfer(from: &reader))
+        case 5: self = .messageTaken(try reader.key(), by: try reader.optionalKey(), ended: try reader.optionalKey())
         case 6: self = .signal(try SignalRecord(from: &reader))
         case 7: self = .groups(try GroupCounts(from: &reader), follows: try reader.int64())
         case 8: self = .batch(try BatchTransfer(from: &reader))

@@ -54,10 +54,11 @@ package enum Transfer: Hashable, Sendable {
     case deletion(Key, at: GroupTime)
     /// Something for a slot, or about its move.
     case slots(SlotTransfer)
-    /// A message, under the key of its delivery, for a subscription.
-    case message(Key, for: Key, VariableDocument)
-    /// The instance that has taken a message; nil if nobody was there.
-    case messageTaken(Key, by: Key?)
+    /// A message for a subscription.
+    case message(MessageTransfer)
+    /// The instance that has taken a message; nil if nobody was there. `ended` is the subscription, if its slot is to
+    /// learn by this that it waits no more.
+    case messageTaken(Key, by: Key?, ended: Key?)
     /// A signal that was thrown or broadcast; the first group of instances passes it on to all others.
     case signal(SignalRecord)
     /// How many groups there are now. It follows the transfer with that sequence: for a new group, which skips to the

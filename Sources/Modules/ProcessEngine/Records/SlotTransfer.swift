@@ -63,14 +63,26 @@ extension SlotTransfer {
 }
 
 extension Transfer {
-    /// As it is sent. Copies of messages get their variables only now: with them in the outbox, too, a large message
-    /// would not fit into one entry while its slot moves. One that is gone has expired, and is left out.
+    /// As it is sent. Messages and their copies get their variables only now: with them in the outbox, too, a large
+    /// message would not fit into one entry.
     func withVariables(from state: any GroupState) throws -> Transfer {
+        if case .message(var message) = self {
+            // Once the delivery is over, the receiver only acknowledges.
+            guard let delivery = try state.rows(MessageDeliveryRecord.self).get(message.deliveryKey) else {
+                return self
+            }
+            message.variables = delivery.variables
+            return .message(message)
+        }
         guard case .slots(.copy(let changes)) = self else { return self }
-        let complete = try changes.compactMap { change -> SlotChange? in
+        let complete = try changes.map { change -> SlotChange in
             guard case .message(var message) = change else { return change }
-            guard let kept = try state.message(message.key) else { return nil }
-            message.variables = kept.variables
+            if let kept = try state.message(message.key) {
+                message.variables = kept.variables
+            } else {
+                // It has expired. The target may have an older copy and a slower clock, and must not hand that out.
+                message.expiresAt = 0
+            }
             return SlotChange.message(message)
         }
         return .slots(.copy(complete))
