@@ -58,6 +58,8 @@ extension Replica {
     /// Called before an input is taken. What is not named here wakes by what follows from it (`reviewSleep`).
     func wake(for input: ReplicaInput) {
         switch input {
+        // Every node renews its watches in every group, and they need nothing of the other members.
+        case .submitted(let submitted) where submitted.request.command.content.watcher != nil: break
         case .submitted, .scheduled, .poisoned, .changeMembers, .transferLeadership, .read, .chooseState, .checkStates,
             .wake:
             stayAwake()

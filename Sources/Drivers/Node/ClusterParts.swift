@@ -83,7 +83,8 @@ struct ClusterParts: Sendable {
     /// Listens and dials, once the groups run.
     func connect(_ base: NodeBase) throws {
         try checkCertificate()
-        for (group, view) in base.groups.views { _ = link.membersChanged(group, view.membership) }
+        let views = base.groups.views
+        if !views.isEmpty { _ = link.membersChanged(views.map { (group: $0.group, membership: $0.view.membership) }) }
         var transport = settings.transportConfiguration(of: base.folder)
         transport.featureLevel = base.configuration.catalogue.featureLevel.rawValue
         transport.neededFeatureLevel = { base.groups.clusterLevel.rawValue }

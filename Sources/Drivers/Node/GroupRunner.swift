@@ -187,6 +187,7 @@ final class GroupRunner: Sendable {
         dropFetchedState()
         _ = ended.take(generation: .max)
         see(own: GroupSight())
+        requests.tell(.asleep(false))
         requests.tell(.leadershipEnded)
     }
 

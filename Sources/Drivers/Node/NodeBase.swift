@@ -35,7 +35,8 @@ struct NodeBase: Sendable {
         let count = try GroupCount.settle(folder, settings, wanted: configuration.groups)
         let placement = KnownPlacement(
             founded: settings?.origin == .joiner && count > 1 ? nil : count,
-            visible: max(count, try GroupCount.read(folder) ?? 1)
+            visible: max(count, try GroupCount.read(folder) ?? 1),
+            mayGrow: link != nil
         )
         let groups = NodeGroups(
             placement,

@@ -26,7 +26,7 @@ struct NodeGroups: Sendable {
         logger: Logger
     ) {
         threads = GroupThreads(count: threadCount, clock: clock)
-        possible = (0...UInt32(GroupCounts.limit)).map { number in
+        possible = (0...UInt32(placement.limit)).map { number in
             GroupRunner(group: GroupID(number), node: node, link: link, clock: clock, logger: logger)
         }
         cluster = possible[Int(EngineGroups.cluster.rawValue)]

@@ -58,8 +58,10 @@ final class RequestDesk: Sendable {
         state = Mutex(State(requests: requests))
     }
 
-    /// Whether anybody waits here.
-    var isAwaited: Bool { hasWaiters.load(ordering: .relaxed) }
+    /// Whether anybody waits here for something that a tick brings.
+    var needsTick: Bool {
+        hasWaiters.load(ordering: .relaxed) && state.withLock { $0.requests.needsTick(now: clock.now) }
+    }
 
     private func newCaller() -> Caller { lastCaller.add(1, ordering: .relaxed).newValue }
 

@@ -5,7 +5,7 @@ import ReplicaCore
 /// thread is held up by one, callers are told in time.
 final class RequestTicker: Sendable {
     private static let interval = 0.05
-    /// A group at which nobody waits gets one tick in so many, and one when the links have changed.
+    /// A group at which nothing is due gets one tick in so many, and one when the links have changed.
     private static let idleTicks = 20
 
     private let runners: @Sendable () -> [GroupRunner]
@@ -38,7 +38,7 @@ final class RequestTicker: Sendable {
             let isForAll = isNews || ticks.isMultiple(of: RequestTicker.idleTicks)
             known = seen
             ticks += 1
-            for runner in all where isForAll || runner.requests.isAwaited { runner.tickRequests() }
+            for runner in all where isForAll || runner.requests.needsTick { runner.tickRequests() }
             reports?.tick()
         } while signal.rest(seconds: RequestTicker.interval)
     }

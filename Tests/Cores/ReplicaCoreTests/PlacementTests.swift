@@ -92,6 +92,16 @@ private struct PlacedCluster {
         #expect(Set(cluster.survey.table.leaders.values).count == nodes)
     }
 
+    @Test func `the leaders of hundreds of groups are spread evenly over the nodes that stay`() {
+        var table = PlacementTable(voters: Array(repeating: [NodeID(1), NodeID(2), NodeID(3)], count: 300))
+        table.draining = [NodeID(2)]
+
+        let leaders = Array(table.leaders.values)
+
+        let shares = [NodeID(1), NodeID(2), NodeID(3)].map { node in leaders.count { $0 == node } }
+        #expect(shares == [150, 0, 150])
+    }
+
     @Test func `an absent node keeps its replicas until it counts as lost`() {
         var cluster = Self.settled()
         cluster.survey.table.replaceAfter = 20_000

@@ -10,6 +10,10 @@ import Testing
 @Suite struct SleepTests {
     private static let publish = Command.publishMessage(.init(name: "m", timeToLiveMilliseconds: 600_000))
 
+    private static func watch() throws -> Command {
+        try #require(ReplicaHarness.activate().content.watch(for: Requester(), by: NodeID(1)))
+    }
+
     // MARK: Falling asleep
 
     @Test func `an idle group does nothing but a round of heartbeats in ten seconds`() throws {
@@ -172,6 +176,20 @@ import Testing
         #expect(leader.answers[id] != nil && group.sleepers == 3)
     }
 
+    @Test func `a watch waits in a group that sleeps, and wakes nobody`() throws {
+        let group = try SleepingGroup()
+        let leader = try group.fallAsleep()
+        let messages = group.messages
+
+        let id = group.submit(try Self.watch(), at: leader, waitsFor: 1_000)
+        try group.pass(900)
+        #expect(leader.answers[id] == nil)
+        try group.pass(200)
+
+        #expect(leader.answers[id] != nil)
+        #expect(group.sleepers == 3 && group.messages == messages)
+    }
+
     // MARK: Other nodes
 
     @Test func `a leader whose process dies is replaced within 100 ms`() throws {
@@ -268,5 +286,39 @@ import Testing
 
         #expect(whileAwake.isEmpty)
         #expect(whileAsleep == [woken, [], woken])
+    }
+
+    @Test func `a watch at the desk wakes nobody, and needs no tick before its end`() throws {
+        var requests = Requests(node: NodeID(1), group: 1, isAlone: false, incarnation: 1, firstRead: 1)
+        let members = ClusterConfiguration(voters: [NodeID(1), NodeID(2), NodeID(3)])
+        _ = requests.take(.seen(leader: NodeID(2), members), now: 0)
+        _ = requests.take(.asleep(true), now: 0)
+        _ = requests.take(.tick, now: 1_000)
+        let watch = try Self.watch()
+
+        let actions = requests.take(.asked(1, .command(watch), key: nil, waits: 5_000, timeout: 1_000), now: 1_000)
+
+        for case .wake(let node) in actions { Issue.record("node \(node) was woken") }
+        let needs = [requests.needsTick(now: 6_999), requests.needsTick(now: 7_000)]
+        #expect(needs == [false, true])
+    }
+
+    @Test func `a read that has failed is asked again as soon as a leader is known`() throws {
+        var requests = Requests(node: NodeID(1), group: 0, isAlone: false, incarnation: 1, firstRead: 1)
+        func questions(after input: RequestsInput) -> [ReadRequestID] {
+            var found: [ReadRequestID] = []
+            for case .ask(let id) in requests.take(input, now: 0) { found.append(id) }
+            return found
+        }
+        let members = ClusterConfiguration(voters: [NodeID(1), NodeID(2), NodeID(3)])
+        let asked = questions(after: .read(1, .current, timeout: 1_000))
+        let first = try #require(asked.first)
+        let afterFailure = questions(after: .readAnswered(first, isReady: false))
+        let needsTick = requests.needsTick(now: 0)
+
+        let afterElection = questions(after: .seen(leader: NodeID(2), members))
+
+        #expect(afterFailure.isEmpty && needsTick)
+        #expect(afterElection.count == 1)
     }
 }

@@ -122,6 +122,8 @@ package final class GroupHost {
 
     /// Brings the next tick forward to a grid that the groups of a node share, so that their heartbeats leave together.
     package func alignTick(phase: Int64) {
+        // A tick before the end of a sleep would do nothing.
+        guard nextTick != replica.sleep.end else { return }
         let aligned = WallTime(nextTick.rawValue - (nextTick.rawValue - phase) % timing.tick)
         if aligned > now { nextTick = min(nextTick, aligned) }
     }

@@ -65,36 +65,23 @@ package struct PlacementTable: Hashable, Sendable {
 
     /// Who should lead each group, so that no node leads more of them than it has to.
     package var leaders: [GroupID: NodeID] {
-        var leaders: [GroupID: NodeID] = [:]
+        var seating = Seating(candidates: rows.map { row in row.voters.filter { !isVacating($0) } })
+        var open = rows.indices.filter { !seating.candidates[$0].isEmpty }
+        let nodeCount = Set(seating.candidates.joined()).count
         // A matching by augmenting paths, in which each round lets every node lead one more.
-        for share in 1...max(1, rows.count) {
-            for group in groups where leaders[group] == nil {
-                var visited: Set<NodeID> = []
-                _ = seat(group, share: share, &leaders, &visited)
+        while !open.isEmpty {
+            seating.share += 1
+            // Nodes at which a search has failed have no room for the rest of the round.
+            var full: Set<NodeID> = []
+            for row in open where full.count < nodeCount {
+                var visited = full
+                if !seating.seat(row, visited: &visited) { full = visited }
             }
+            open.removeAll { seating.leaders[$0] != nil }
         }
-        return leaders
-    }
-
-    private func seat(
-        _ group: GroupID,
-        share: Int,
-        _ leaders: inout [GroupID: NodeID],
-        _ visited: inout Set<NodeID>
-    ) -> Bool {
-        let candidates = (self[group]?.voters ?? []).filter { !isVacating($0) && !visited.contains($0) }
-        if let free = candidates.first(where: { node in leaders.values.count { $0 == node } < share }) {
-            leaders[group] = free
-            return true
-        }
-        visited.formUnion(candidates)
-        for other in groups {
-            guard let node = leaders[other], candidates.contains(node), seat(other, share: share, &leaders, &visited)
-            else { continue }
-            leaders[group] = node
-            return true
-        }
-        return false
+        var found: [GroupID: NodeID] = [:]
+        for (group, leader) in zip(groups, seating.leaders) { found[group] = leader }
+        return found
     }
 
     // MARK: Stored form
@@ -146,6 +133,38 @@ package struct PlacementTable: Hashable, Sendable {
             drainedGroups.isSubset(of: drainable), retiredGroups.isSubset(of: drainedGroups),
             Self.replacementDelays.contains(replaceAfter), rows.allSatisfy({ !$0.voters.isEmpty })
         else { throw DecodingFailure("Expected a placement of \(counts.total) groups, but got other bytes") }
+    }
+}
+
+/// The leaders of a table's rows, while they are being found.
+private struct Seating {
+    let candidates: [[NodeID]]
+    private(set) var leaders: [NodeID?]
+    /// How many groups a node may lead.
+    var share = 0
+    private var loads: [NodeID: Int] = [:]
+
+    init(candidates: [[NodeID]]) {
+        self.candidates = candidates
+        leaders = Array(repeating: nil, count: candidates.count)
+    }
+
+    /// Finds a row a leader that is not among those visited; other rows change theirs to make room.
+    mutating func seat(_ row: Int, visited: inout Set<NodeID>) -> Bool {
+        guard !candidates[row].allSatisfy({ visited.contains($0) }) else { return false }
+        let fresh = candidates[row].filter { !visited.contains($0) }
+        if let free = fresh.first(where: { loads[$0, default: 0] < share }) {
+            leaders[row] = free
+            loads[free, default: 0] += 1
+            return true
+        }
+        visited.formUnion(fresh)
+        for other in candidates.indices {
+            guard let node = leaders[other], fresh.contains(node), seat(other, visited: &visited) else { continue }
+            leaders[row] = node
+            return true
+        }
+        return false
     }
 }
 

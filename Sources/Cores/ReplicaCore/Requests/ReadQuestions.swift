@@ -45,6 +45,13 @@ struct ReadQuestions: Sendable {
         return true
     }
 
+    var hasWaiters: Bool { !waiters.isEmpty }
+
+    /// Another leader is known.
+    ///
+    /// - Returns: the question to be asked in place of one that has failed.
+    mutating func resume(now: WallTime) -> ReadRequestID? { open == nil ? begin(now) : nil }
+
     /// Asks anew on behalf of all who wait.
     private mutating func begin(_ now: WallTime) -> ReadRequestID? {
         guard !waiters.isEmpty else { return nil }
@@ -64,7 +71,7 @@ struct ReadQuestions: Sendable {
     ) -> (passing: [Requests.Caller], question: ReadRequestID?) {
         let isNewest = open?.id == id.rawValue
         if isNewest { open = nil }
-        // A failed question is asked again with the next tick: a new leader may be known then.
+        // A failed question is asked again when another leader is known, or with the next tick.
         guard isReady else { return ([], nil) }
         let passing = waiters.filter { Self.isEnough(id, for: $0) }.map(\.caller)
         guard !passing.isEmpty else { return ([], nil) }

@@ -86,6 +86,7 @@ extension Requests {
         if isOther {
             recallTime = leader == nil ? .max : now + Self.formerLeaderPatience
             lookAgain()
+            if leader != nil { resumeReads() }
         }
         pursueWishes()
     }

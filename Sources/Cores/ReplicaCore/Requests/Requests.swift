@@ -170,7 +170,9 @@ package struct Requests: Sendable {
     /// only followers that are awake replace it. A follower wakes the others itself.
     private mutating func wakeGroup(for input: RequestsInput) {
         switch input {
-        case .asked, .read, .forwarded, .brought: break
+        case .asked(_, let errand, _, _, _): if errand.isWatch { return }
+        case .forwarded(_, let forwarded): if forwarded.errand.isWatch { return }
+        case .read, .brought: break
         default: return
         }
         guard !isAlone, now >= nextWaking else { return }
@@ -302,6 +304,12 @@ package struct Requests: Sendable {
         emptyAnswer.map { .answered($0) } ?? .unknown(reason: "the caller is gone", instance: instance)
     }
 
+    /// Whether a tick would do anything. Watches wait for minutes, in every group.
+    package func needsTick(now: WallTime) -> Bool {
+        min(nextDeadline, recallTime) <= now || !looking.isEmpty || !wishes.isEmpty
+            || questions.values.contains { $0.hasWaiters }
+    }
+
     private mutating func tick() {
         expire()
         if recallTime <= now { recall() }
@@ -354,6 +362,13 @@ package struct Requests: Sendable {
             isTaken
         else { return act(.letRead(caller, false)) }
         if let question { act(.ask(question)) }
+    }
+
+    /// Readers do not wait for a tick after an election: the new leaders of other groups are among those of group 0.
+    mutating func resumeReads() {
+        for source in ReadSource.allCases {
+            if let question = questions[source]?.resume(now: now) { act(.ask(question)) }
+        }
     }
 
     private mutating func readAnswered(_ id: ReadRequestID, isReady: Bool) {

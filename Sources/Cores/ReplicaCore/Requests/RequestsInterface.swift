@@ -19,6 +19,10 @@ package enum Errand: Hashable, Sendable {
         if case .command(let command) = self { command.content.emptyAnswer } else { nil }
     }
 
+    var isWatch: Bool {
+        if case .command(let command) = self { command.content.watcher != nil } else { false }
+    }
+
     var lane: RequestLane {
         switch self {
         case .command(let command): command.lane

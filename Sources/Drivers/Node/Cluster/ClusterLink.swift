@@ -68,8 +68,13 @@ final class ClusterLink: Sendable {
     /// - Parameter membership: nil for a group that this node has no replica of any more.
     /// - Returns: whether who refused this node for its identity is no member any more, and nobody else does.
     func membersChanged(_ group: GroupID, _ membership: Membership?) -> Bool {
+        membersChanged([(group, membership)])
+    }
+
+    /// The same for many groups: each call looks at all that there are.
+    func membersChanged(_ changes: [(group: GroupID, membership: Membership?)]) -> Bool {
         let members = addresses.withLock { known -> Set<NodeID>? in
-            known.groups[group] = membership
+            for (group, membership) in changes { known.groups[group] = membership }
             let all = known.groups.values.map { Set($0.configuration.allMembers) }
             // A node that joins does not know them before its first snapshots.
             return all.contains { $0.isEmpty } ? nil : all.reduce(into: []) { $0.formUnion($1) }

@@ -56,7 +56,10 @@ final class PeerTraffic: TransportHandler {
     func peerRefused(_ peer: NodeID) {
         logger.notice("a node's process is gone", metadata: ["node": "\(peer)"])
         requests.reports?.died(peer)
-        for runner in groups.hosted { runner.post(.peerDied(peer, random: .random(in: 0 ... .max))) }
+        let news = groups.hosted.map { runner in
+            (mailbox: runner.mailbox, input: ReplicaInput.peerDied(peer, random: .random(in: 0 ... .max)))
+        }
+        GroupMailbox.post(news)
     }
 
     func peerChanged(_ peer: NodeID, isConnected: Bool) {

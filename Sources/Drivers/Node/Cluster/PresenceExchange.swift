@@ -57,7 +57,7 @@ final class PresenceExchange: Sendable {
         presence.withLock { presence in
             // Also those that are still starting; the mailboxes of all others are closed.
             for input in change(&presence) {
-                for runner in groups.possible.dropFirst() { runner.post(input) }
+                GroupMailbox.post(groups.possible.dropFirst().map { (mailbox: $0.mailbox, input: input) })
             }
         }
     }

@@ -24,6 +24,7 @@ final class HealthSensors: Sendable {
     /// Nil for a node that is alone.
     private let certificates: String?
     private let measured = Mutex(NodeFacts())
+    private let groupMembers = Mutex<(lists: [GroupID: [NodeFacts.Member]], until: WallTime)>(([:], .min))
     private let expiry = Mutex<Int64?>(nil)
     private let backups = Mutex<(service: BackupService, since: WallTime)?>(nil)
     private let probe = DiskProbe()
@@ -82,7 +83,14 @@ final class HealthSensors: Sendable {
             }
         }
         facts.members = list(members)
-        for runner in base.groups.instances { facts.groups[runner.group] = list(runner.sight.members) }
+        // Those of many groups are listed once a second.
+        var listed = groupMembers.withLock { $0 }
+        if !base.groups.areMany || base.clock.now >= listed.until {
+            listed = ([:], base.clock.now + 1_000)
+            for runner in base.groups.instances { listed.lists[runner.group] = list(runner.sight.members) }
+            groupMembers.withLock { [listed] in $0 = listed }
+        }
+        facts.groups = listed.lists
         facts.backupAgeSeconds = backupAgeSeconds
         facts.version = base.configuration.version
         facts.supportedLevel = UInt64(level.rawValue)
@@ -146,7 +154,8 @@ final class HealthSensors: Sendable {
             measured.withLock { ($0.disk, $0.memory) = (disk, memory) }
             let start = clock.now
             let led = base.groups.views.filter { $0.view.isLeader && $0.group != .cluster }.map { $0.group }
-            guard start >= nextCount || led != counted else { continue }
+            // Of many groups some change their leaders all the time, and a count opens the files of all.
+            guard start >= nextCount || led != counted && (counted.isEmpty || !base.groups.areMany) else { continue }
             counted = led
             do {
                 let backlog = try countBacklog(of: led)

@@ -12,6 +12,8 @@ final class KnownPlacement: Sendable {
     let copies = Mutex<[GroupID: CopyProgress]>([:])
     /// How many groups this node will search after a restart, whatever it learns until then.
     let keptCount: Atomic<Int>
+    /// How many groups of instances there may ever be.
+    let limit: Int
     private let visible: Atomic<Int>
     private let stored = Mutex<PlacementTable?>(nil)
     private let storedSlots = Mutex<SlotTable?>(nil)
@@ -20,7 +22,9 @@ final class KnownPlacement: Sendable {
     /// - Parameters:
     ///   - founded: how many groups the cluster began with; nil for a node that learns that from the table.
     ///   - visible: how many the data folder says there are.
-    init(founded: Int?, visible: Int) {
+    ///   - mayGrow: false for a node that is alone.
+    init(founded: Int?, visible: Int, mayGrow: Bool = true) {
+        limit = mayGrow ? GroupCounts.limit : visible
         self.founded = founded
         self.visible = Atomic(visible)
         keptCount = Atomic(visible)
@@ -49,7 +53,7 @@ final class KnownPlacement: Sendable {
         return counts
     }
 
-    func see(groups count: Int) { visible.max(count, ordering: .relaxed) }
+    func see(groups count: Int) { visible.max(min(count, limit), ordering: .relaxed) }
 
     func isBehind(_ group: GroupID) -> Bool { backlog.withLock { $0.isBehind(group) } }
 

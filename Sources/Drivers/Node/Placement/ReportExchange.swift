@@ -7,7 +7,7 @@ import Synchronization
 /// Tells all nodes which groups this one leads, hears the same of them, and points requests for groups that are not
 /// here to their leaders. It never waits, and is silent in a cluster with one group of instances.
 final class ReportExchange: Sendable {
-    /// Milliseconds between two reports.
+    /// Milliseconds between two reports; twice as many with many groups.
     private static let interval: Int64 = 500
 
     /// The shorter and more frequent word that a node lives.
@@ -43,7 +43,7 @@ final class ReportExchange: Sendable {
         guard placement.isInUse else { return }
         nextReport.withLock { next in
             let now = clock.now
-            next = now + Self.interval
+            next = now + (groups.areMany ? 2 * Self.interval : Self.interval)
             let report = NodeReport(
                 version: placement.table?.version ?? 0,
                 visibleGroups: placement.keptCount.load(ordering: .relaxed),
