@@ -55,6 +55,10 @@ struct EventModel {
     private var time: GroupTime = 0
     /// Called with the due time of each timer that is triggered.
     var timerTriggered: (GroupTime) -> Void = { _ in }
+    /// Called with every event.
+    var eventCommitted: (Event) -> Void = { _ in }
+    /// The receipt that another group has of a request.
+    var receiptElsewhere: (RequestID) -> Receipt? = { _ in nil }
 
     var unfinishedCount: Int { self.instances.values.count { $0.state == .active } }
 
@@ -72,6 +76,7 @@ struct EventModel {
     }
 
     mutating func apply(_ event: Event, at time: GroupTime, report: (String) -> Void) {
+        self.eventCommitted(event)
         let key = self.unattributed
         self.unattributed = nil
         if let key, event.as(CommandExecuted.self)?.subject != key {
@@ -140,7 +145,15 @@ struct EventModel {
             report("request \(record.id) is executed twice, as \(known) and \(record.receipt)")
         }
         self.receipts[record.id] = record.receipt
-        if case .client(_, let key) = record.id { self.unattributed = key }
+        guard case .client(_, let key) = record.id else { return }
+        guard let original = self.receiptElsewhere(record.id) else {
+            self.unattributed = key
+            return
+        }
+        // Otherwise it has come with its slot, and nobody has asked here.
+        if original != record.receipt {
+            report("request \(record.id) is executed in two groups, as \(original) and \(record.receipt)")
+        }
     }
 
     private mutating func create(_ record: ProcessInstanceRecord, _ report: (String) -> Void) {

@@ -129,6 +129,12 @@ final class GroupChecker {
     /// Calls `body` with the due time of each timer that is triggered, when that is committed.
     func onTimer(_ body: @escaping (GroupTime) -> Void) { self.events.timerTriggered = body }
 
+    /// Calls `body` with each event, when that is committed. It must not look at `events`, which is changing.
+    func onEvent(_ body: @escaping (Event) -> Void) { self.events.eventCommitted = body }
+
+    /// Says how to find the receipts of the other groups.
+    func findReceipts(_ body: @escaping (RequestID) -> Receipt?) { self.events.receiptElsewhere = body }
+
     /// Looks at a log that was opened: what it acknowledged must be there.
     func opened(_ group: HostedGroup, by node: NodeID) {
         self.terms[node] = nil

@@ -98,6 +98,8 @@ final class HostedGroup {
         }
         var environment = EngineEnvironment(modelReader: SimulatedModelReader())
         environment.limits.stepsPerCommand = host.options.stepsPerCommand
+        // With the few rows of a run, a move of slots is to take several steps.
+        environment.limits.slotRowsPerStep = 24
         let replica = try Replica(
             raft: RaftNode(configuration: configuration, storage: self.reader),
             state: state,

@@ -99,6 +99,8 @@ struct NodeSimulationOptions: Sendable {
         if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) { (self.hasAlarms, self.hasClusterGroup) = (true, true) }
         if self.hasClusterGroup, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
         if let groups = scenario.groups { (self.instanceGroups, self.hasClusterGroup) = (groups, true) }
+        // The slots of a drained group move one share at a time.
+        if self.instanceGroups > 1 { self.healingTime *= 2 }
     }
 
     /// Whether a seed is of the eighth that a number chooses. This is drawn apart from all else, so that the other
@@ -190,6 +192,12 @@ extension FaultKind {
     static let notified = Self("notified")
     /// A follower has fallen asleep; not a fault, but counted like one.
     static let sleep = Self("sleep")
+    /// A group has been handed slots; not a fault, but counted like one.
+    static let slotMove = Self("slot-move")
+    /// A drained group has retired; not a fault, but counted like one.
+    static let groupRetired = Self("group-retired")
+    /// A message was sent to an instance in another group; not a fault, but counted like one.
+    static let remoteMessage = Self("remote-message")
 
     /// What takes other nodes: to be cut off from, to join, or to give back what is damaged.
     static let ofClusters: Set<FaultKind> = [

@@ -45,6 +45,8 @@ final class NodeWorld: SimulatedWorld {
     private(set) lazy var clients = SimulatedClients(self)
     private(set) lazy var operators = SimulatedOperator(self)
     private(set) lazy var placement = SimulatedPlacement(self)
+    private(set) lazy var slots = SimulatedSlots(self)
+    private(set) lazy var messages = SimulatedMessages(self)
     private(set) lazy var health = SimulatedHealth(self)
 
     private init(_ options: NodeSimulationOptions) {
@@ -102,6 +104,7 @@ final class NodeWorld: SimulatedWorld {
         self.planFault()
         self.clients.begin()
         self.placement.begin()
+        self.slots.begin()
         self.run(until: self.options.faultyTime) { false }
     }
 
@@ -135,7 +138,7 @@ final class NodeWorld: SimulatedWorld {
                 else { return false }
             }
         }
-        return true
+        return self.slots.isAtRest
     }
 
     /// Who leads a group; of several who think so, the one of the newest term.
@@ -172,7 +175,8 @@ final class NodeWorld: SimulatedWorld {
             }
             return "\(host.id): " + groups.joined(separator: "; ")
         }
-        return (hosts + [self.clients.restlessness]).joined(separator: " | ")
+        let slots = self.options.instanceGroups > 1 ? [self.slots.restlessness] : []
+        return (hosts + [self.clients.restlessness] + slots).joined(separator: " | ")
     }
 
     // MARK: Events

@@ -92,7 +92,7 @@ final class SimulatedClients {
     }
 
     /// Sends a command a single time.
-    private func once(_ command: Command, _ done: @escaping (CallOutcome) -> Void) {
+    func once(_ command: Command, _ done: @escaping (CallOutcome) -> Void) {
         self.pending += 1
         self.world.gateway.submit(command, key: nil, at: self.someHost()) { [unowned self] outcome in
             self.pending -= 1
@@ -205,6 +205,7 @@ final class SimulatedClients {
                 self.create(models[self.world.random.next(below: models.count)], name: "b\(number)") { _ in }
             }
         }
+        self.world.messages.begin(within: time)
         if self.world.options.hasRunaway {
             self.create(.runaway, name: SimulatedEndless.runaway) { _ in }
             self.endless.watch()
@@ -364,6 +365,8 @@ final class SimulatedClients {
             self.world.violation("a start timer fires once: in the groups it does so \(starts) times")
         }
         guard self.world.options.instanceGroups > 1 else { return }
+        self.world.slots.checkAtTheEnd()
+        self.world.messages.checkAtTheEnd()
         var names: Set<String> = []
         for checker in self.world.instanceCheckers {
             for name in checker.events.instanceByBusinessID.keys.sorted() where !names.insert(name).inserted {

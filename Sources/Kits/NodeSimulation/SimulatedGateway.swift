@@ -43,6 +43,18 @@ final class SimulatedGateway {
         var done: (CallOutcome) -> Void
     }
 
+    /// A command on its way through several groups.
+    private struct Call {
+        var command: Command
+        var key: String?
+        var host: SimulatedHost
+        var deadline: Int
+        var waits: Int64?
+        /// The groups that have redirected it since its last pause, and how long the next pause is.
+        var asked: Set<GroupID> = []
+        var pause = 2
+    }
+
     private static let tickTime = 50
     /// How much later than its deadline a caller may be told: a leader has a last word, and time comes in ticks.
     private static let lateness = 250
@@ -77,18 +89,50 @@ final class SimulatedGateway {
         guard self.world.options.instanceGroups > 1 else {
             return self.submit(command, to: command.group, key: key, at: host, timeLimit, waits, done)
         }
-        var router = self.routers[host.id] ?? GroupRouter(groups: self.world.instanceCheckers.map(\.group))
+        var router = self.router(of: host)
         let route = router.route(command, key: key) { host.group($0)?.replica.leader != nil }
         self.routers[host.id] = router
+        let call = Call(command: command, key: key, host: host, deadline: self.world.now + timeLimit, waits: waits)
         switch route {
-        case .to(let number): self.submit(command, to: number, key: key, at: host, timeLimit, waits, done)
+        case .to(let number): self.ask(number, call, done)
         // The next time another one is the first.
-        case .inTurn(let order): self.submit(command, to: order[0], key: key, at: host, timeLimit, waits, done)
+        case .inTurn(let order): self.ask(order[0], call, done)
         case .spread(let number):
-            self.submit(command, to: number, key: key, at: host, timeLimit, waits) { [unowned self] outcome in
+            self.ask(number, call) { [unowned self] outcome in
                 self.routers[host.id]?.end(in: number)
                 done(outcome)
             }
+        }
+    }
+
+    private func router(of host: SimulatedHost) -> GroupRouter {
+        self.routers[host.id] ?? GroupRouter(groups: self.world.instanceCheckers.map(\.group))
+    }
+
+    /// A node learns what group 0 knows of slots and drained groups.
+    func follow(_ slots: SlotTable, drained: Set<GroupID>, at host: SimulatedHost) {
+        var router = self.router(of: host)
+        router.follow(slots, drained: drained)
+        self.routers[host.id] = router
+    }
+
+    /// Asks a group, and then whichever one that names. While a slot changes hands, each of two groups names the other:
+    /// then the request waits a moment.
+    private func ask(_ number: GroupID, _ call: Call, _ done: @escaping (CallOutcome) -> Void) {
+        let rest = call.deadline - self.world.now
+        guard rest > 0 else { return done(.refused) }
+        self.submit(call.command, to: number, key: call.key, at: call.host, rest, call.waits) {
+            [unowned self] outcome in
+            guard case .answered(let answer) = outcome, let target = answer.as(Answer.Redirection.self)?.group else {
+                return done(outcome)
+            }
+            var next = call
+            var pause = 0
+            next.asked.insert(number)
+            if next.asked.contains(target) {
+                (pause, next.pause, next.asked) = (call.pause, min(2 * call.pause, 50), [])
+            }
+            self.world.plan(after: pause) { [unowned self, next] in self.ask(target, next, done) }
         }
     }
 
@@ -305,6 +349,8 @@ final class SimulatedGateway {
 
     private func check(_ answer: Answer, _ request: RequestedCommand, _ events: EventModel) {
         if case .rejected = answer { return }
+        // Nothing was done.
+        if answer.as(Answer.Redirection.self) != nil { return }
         // It leaves no receipt.
         if request.command.as(ChangeAlarms.self) != nil { return }
         if answer.instanceOfLostResult != nil { return }

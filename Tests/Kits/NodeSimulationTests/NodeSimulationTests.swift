@@ -46,7 +46,7 @@ import Testing
     /// Seeds with three groups of instances, one of them with a server that is alone.
     static let severalGroups: [UInt64] = [46, 75, 97, 143, 163, 206_155_041]
 
-    @Test func `several groups have the same definitions and all instances between them, though they sleep`() {
+    @Test func `several groups lose and double no instance or message, though they sleep and slots move`() {
         var total = ScenarioReport(seed: 0)
         for seed in Self.severalGroups {
             let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
@@ -55,7 +55,9 @@ import Testing
             total.add(report)
         }
 
-        #expect(total.faults[FaultKind("sleep")] ?? 0 > 0)
+        for kind in ["sleep", "slot-move", "group-retired", "remote-message"] {
+            #expect(total.faults[FaultKind(kind)] ?? 0 > 0, "\(kind)")
+        }
     }
 
     @Test(arguments: [2, 8]) func `with any number of groups a timer starts one instance`(groups: Int) {
