@@ -8,7 +8,7 @@ nodes: 4
 groups: 4
 duration: 30s
 load:
-  instancesPerSecond: {timer: 3, message: 3, parallel: 3, retries: 3}
+  instancesPerSecond: {timer: 3, mailbox: 4, parallel: 3, retries: 3}
   registers: 2
   registerClientsPerNode: 1
   registerPause: 200ms
@@ -19,4 +19,5 @@ expectations:
   availability: 0.9
   finishAll: 90s
 short:
-  duration: 8s
+  duration: 4s
+  lasting: 0s

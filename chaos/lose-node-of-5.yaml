@@ -8,7 +8,7 @@ nodes: 5
 groups: 5
 duration: 30s
 load:
-  instancesPerSecond: {timer: 3, message: 3, parallel: 3, retries: 3}
+  instancesPerSecond: {timer: 3, mailbox: 4, parallel: 3, retries: 3}
   registers: 2
   registerClientsPerNode: 1
   registerPause: 200ms

@@ -13,7 +13,7 @@ private struct World {
             self.ledger.instances[id] = BegunInstance(
                 model: model,
                 key: key,
-                messageKey: model == .message ? "900" : nil
+                messageKey: model.hasMessage ? "900" : nil
             )
             self.records.instances[key] = "COMPLETED"
             self.records.instancesByID[id] = [key]
@@ -151,6 +151,22 @@ private struct World {
         world.records.completedElements["101"]?["Event_Message"] = 2
 
         #expect(world.kinds == [.doubled])
+    }
+
+    @Test func `a message that reaches a second subscription is doubled`() {
+        var world = World()
+        world.records.completedElements["105"]?[LoadModels.doubleElement] = 1
+
+        #expect(world.kinds == [.doubled])
+    }
+
+    @Test func `an instance that still waits for an acknowledged message is stuck`() {
+        var world = World()
+        world.records.instances["105"] = "ACTIVE"
+        #expect(world.kinds == [.stuck])
+
+        world.ledger.instances["run-mailbox-1"]?.messageKey = nil
+        #expect(world.kinds == [])
     }
 
     @Test func `an end that was passed by nobody is lost`() {

@@ -166,8 +166,8 @@ import Testing
         }
     }
 
-    @Test(arguments: ["grow-3-to-5", "lose-node-of-5"])
-    func `a drill in which replicas move passes in its short form`(name: String) async throws {
+    @Test(arguments: ["grow-3-to-5", "lose-node-of-5", "drain-node", "add-groups-under-load", "shrink-5-to-3"])
+    func `a drill in which replicas or slots move passes in its short form`(name: String) async throws {
         let (result, _) = try await ShortDrill.perform(named: name)
 
         #expect(result.ending == .exited(0), "\(result)")

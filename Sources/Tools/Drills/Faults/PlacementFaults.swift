@@ -62,17 +62,58 @@ extension FaultInjector {
         try self.operate(["remove", String(self.cluster.member(node).id)], without: node)
     }
 
+    /// Groups are added and get their slots, though a node is killed meanwhile. Then the last one is drained.
     func addGroups(_ plan: FaultPlan, _ record: inout FaultRecord) throws {
         record.target = "\(plan.total) groups in all"
         record.nodes = []
         self.begin(&record)
         try self.operate(["groups", "add", "--total", String(plan.total), "--no-wait"], without: nil)
-        self.awaitPlacement("\(plan.total) groups serve", &record) { $0["groups"].arrayValue?.count == plan.total }
+        try self.killWhileSlotsMove(plan, &record)
+        self.awaitPlacement("\(plan.total) groups serve even shares of the slots", &record) { placement in
+            Self.areEven(placement["groups"].arrayValue ?? [], count: plan.total)
+        }
         let areUsed: Bool? = waitFor(seconds: Self.returnLimit, every: 0.2) {
             // A key begins with its group.
             Set(self.ledger.acknowledgedInstances.map { (Int64($0) ?? 0) >> 51 }).count == plan.total ? true : nil
         }
         record.prove("each of them has instances", areUsed == true)
+        try self.operate(["groups", "drain", String(plan.total), "--no-wait"], without: nil)
+        self.awaitPlacement("group \(plan.total) has retired, and the others have its slots", &record) { placement in
+            let groups = placement["groups"].arrayValue ?? []
+            return groups.last?.text("state") == "retired" && groups.last?.integer("slots") == 0
+                && Self.areEven(Array(groups.dropLast()), count: plan.total - 1)
+        }
+    }
+
+    /// Whether there are so many groups, and their numbers of slots differ by one at most.
+    private static func areEven(_ groups: [JSONValue], count: Int) -> Bool {
+        let shares = groups.compactMap { $0.integer("slots") }
+        guard shares.count == count, let least = shares.min(), let most = shares.max() else { return false }
+        return most - least <= 1
+    }
+
+    /// Kills the leader of a group that is giving slots away, and starts it again.
+    private func killWhileSlotsMove(_ plan: FaultPlan, _ record: inout FaultRecord) throws {
+        var giver: Int?
+        _ = waitFor(seconds: Self.moveLimit, every: 0.02) { () -> Bool? in
+            guard !self.isAborted.value, let node = self.cluster.present.first else { return false }
+            let placement = self.cluster.ask("/thalweg/v1/cluster/placement", of: node)
+            let groups = placement["groups"].arrayValue ?? []
+            // Nothing moves any more.
+            if groups.count == plan.total, placement["isSettled"].boolValue == true { return false }
+            guard let move = placement["slotMoves"].arrayValue?.first, move.text("state") == "moving",
+                let leader = groups.first(where: { $0.integer("group") == move.integer("from") })?.integer("leader")
+            else { return nil }
+            giver = self.cluster.present.first { Int64(self.cluster.member($0).id) == leader }
+            return giver == nil ? nil : true
+        }
+        record.prove("slots were seen to move", giver != nil)
+        guard let giver else { return }
+        let began = record.began
+        record.nodes = [giver]
+        try self.kill(plan, [giver], &record)
+        // The kill is only a part of this fault.
+        (record.began, record.ended) = (began, nil)
     }
 
     private func operate(_ arguments: [String], without node: Int?) throws {

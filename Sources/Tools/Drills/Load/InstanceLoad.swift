@@ -14,17 +14,32 @@ struct InstanceLoad: Sendable {
     /// What is unanswered is given up.
     let isOver: Latch
 
+    /// A message that is published later.
+    private typealias Postponed = (id: String, due: Double)
+
+    /// For how many seconds a message of the model `mailbox` is kept, or its instance waits.
+    private static let mailboxTime = 2
+
     /// One client; returns when the load closes and everything it began is settled.
     func run(client: Int) {
         var messenger = self.client(client)
         var patient = self.client(client, timeoutSeconds: 2 * Double(Self.patience) / 1_000)
+        var postponed: [Postponed] = []
         while !self.isClosing.value, let ticket = self.pace.next(now: self.stopwatch.seconds) {
             while self.stopwatch.seconds < ticket.due, !self.isClosing.value {
                 MonotonicClock.sleep(seconds: min(0.05, ticket.due - self.stopwatch.seconds))
             }
-            if self.isClosing.value { return }
-            if ticket.model == .awaited { self.begin(ticket, &patient) } else { self.begin(ticket, &messenger) }
+            if self.isClosing.value { break }
+            if ticket.model == .awaited {
+                self.begin(ticket, &patient, &postponed)
+            } else {
+                self.begin(ticket, &messenger, &postponed)
+            }
+            while let first = postponed.first, first.due <= self.stopwatch.seconds {
+                self.publish(for: postponed.removeFirst().id, &messenger)
+            }
         }
+        for message in postponed { self.publish(for: message.id, &messenger) }
     }
 
     private func client(_ number: Int, timeoutSeconds: Double = 5) -> RetryingClient {
@@ -37,27 +52,37 @@ struct InstanceLoad: Sendable {
         )
     }
 
-    private func begin(_ ticket: LoadPace.Ticket, _ client: inout RetryingClient) {
+    private func begin(_ ticket: LoadPace.Ticket, _ client: inout RetryingClient, _ postponed: inout [Postponed]) {
         let id = "\(self.run)-\(ticket.model.rawValue)-\(ticket.number)"
         self.ledger.begin(id, ticket.model, at: self.stopwatch.seconds)
         let isAwaited = ticket.model == .awaited
+        // In turn the message comes first and the instance does.
+        let isKept = ticket.model == .mailbox && ticket.number % 2 == 0
+        let delay = isKept ? "PT\(Self.mailboxTime)S" : "PT0.5S"
         let body = JSONValue(members: [
             "processDefinitionId": .string(LoadModels.processID(ticket.model)),
-            "variables": JSONValue(members: ["drillId": .string(id), "delay": .string("PT0.5S")]),
+            "variables": JSONValue(members: ["drillId": .string(id), "delay": .string(delay)]),
             "awaitCompletion": .bool(isAwaited), "requestTimeout": .int(isAwaited ? Self.patience : 0),
         ])
         let creation = HTTPRequest.post("/v2/process-instances", body, idempotencyKey: "drill-create-\(id)")
         if isAwaited { return self.await(creation, id, &client) }
         guard let (created, first) = self.settle(creation, "the creation of \(id)", &client) else { return }
         self.ledger.created(id, key: created.text("processInstanceKey"), first)
-        guard ticket.model == .message else { return }
+        if ticket.model == .mailbox, !isKept {
+            postponed.append((id, self.stopwatch.seconds + Double(Self.mailboxTime)))
+        } else if ticket.model.hasMessage {
+            self.publish(for: id, &client)
+        }
+    }
+
+    private func publish(for id: String, _ client: inout RetryingClient) {
         let message = JSONValue(members: [
             "name": .string(LoadModels.messageName), "correlationKey": .string(id), "timeToLive": .int(3_600_000),
             "variables": JSONValue(members: ["paidBy": .string(id)]),
         ])
         let publication = HTTPRequest.post("/v2/messages/publication", message, idempotencyKey: "drill-publish-\(id)")
-        guard let (published, second) = self.settle(publication, "the message for \(id)", &client) else { return }
-        self.ledger.published(id, key: published.text("messageKey"), second)
+        guard let (published, answer) = self.settle(publication, "the message for \(id)", &client) else { return }
+        self.ledger.published(id, key: published.text("messageKey"), answer)
     }
 
     /// How long the creator of an instance waits for its result, in milliseconds.

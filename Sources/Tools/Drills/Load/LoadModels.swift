@@ -16,6 +16,8 @@ enum LoadModels {
     static let ballastProcess = "drill-ballast"
     static let trapProcess = "drill-trap"
     static let trapElement = "Task_Trap"
+    /// Is passed only by an instance that gets a second message.
+    static let doubleElement = "Event_Double"
 
     static func processID(_ model: LoadModel) -> String { "drill-\(model.rawValue)" }
 
@@ -23,6 +25,7 @@ enum LoadModels {
         switch model {
         case .timer, .awaited: Shape(jobs: ["Task_Work": 1], elements: ["Event_Wait", "End"])
         case .message: Shape(jobs: [:], elements: ["Event_Message", "End"])
+        case .mailbox: Shape(jobs: [:], elements: ["Event_Wait", "Event_Message", "End"])
         case .parallel: Shape(jobs: ["Task_Left": 1, "Task_Right": 1], elements: ["Join", "End"])
         case .retries: Shape(jobs: ["Task_Flaky": 1], elements: ["Scope", "End"])
         }
@@ -35,11 +38,7 @@ enum LoadModels {
                 self.processID(model),
                 """
                 <bpmn:startEvent id="Start" />
-                <bpmn:intermediateCatchEvent id="Event_Wait">
-                  <bpmn:timerEventDefinition id="Timer_1">
-                    <bpmn:timeDuration xsi:type="bpmn:tFormalExpression">=delay</bpmn:timeDuration>
-                  </bpmn:timerEventDefinition>
-                </bpmn:intermediateCatchEvent>
+                \(self.timer("Event_Wait", "=delay"))
                 \(self.task("Task_Work", self.workType))
                 <bpmn:endEvent id="End" />
                 \(self.flow(1, "Start", "Event_Wait"))\(self.flow(2, "Event_Wait", "Task_Work"))
@@ -47,6 +46,7 @@ enum LoadModels {
                 """
             )
         case .message: self.waiting(self.processID(model), element: "Event_Message", message: self.messageName)
+        case .mailbox: self.mailboxXML
         case .parallel:
             self.document(
                 self.processID(model),
@@ -78,6 +78,23 @@ enum LoadModels {
             )
         }
     }
+
+    /// A message that was published twice, or is kept twice, would be there for the second subscription.
+    private static let mailboxXML = Self.document(
+        Self.processID(.mailbox),
+        """
+        <bpmn:startEvent id="Start" />
+        \(Self.timer("Event_Wait", "=delay"))\(Self.catching("Event_Message"))
+        <bpmn:eventBasedGateway id="Listen" />
+        \(Self.timer("Event_Silence", "PT1S"))\(Self.catching(Self.doubleElement))
+        <bpmn:endEvent id="End" />
+        \(Self.flow(1, "Start", "Event_Wait"))\(Self.flow(2, "Event_Wait", "Event_Message"))
+        \(Self.flow(3, "Event_Message", "Listen"))\(Self.flow(4, "Listen", "Event_Silence"))
+        \(Self.flow(5, "Listen", Self.doubleElement))\(Self.flow(6, "Event_Silence", "End"))
+        \(Self.flow(7, Self.doubleElement, "End"))
+        """,
+        definitions: Self.message(named: Self.messageName)
+    )
 
     /// An instance whose variables are registers; it ends by a message.
     static let registerXML = Self.waiting(
@@ -141,18 +158,38 @@ enum LoadModels {
             process,
             """
             <bpmn:startEvent id="Start" />
-            <bpmn:intermediateCatchEvent id="\(element)">
-              <bpmn:messageEventDefinition id="Definition_1" messageRef="Message_1" />
-            </bpmn:intermediateCatchEvent>
+            \(self.catching(element))
             <bpmn:endEvent id="End" />
             \(self.flow(1, "Start", element))\(self.flow(2, element, "End"))
             """,
-            definitions: """
-                <bpmn:message id="Message_1" name="\(message)">
-                  <bpmn:extensionElements><zeebe:subscription correlationKey="=drillId" /></bpmn:extensionElements>
-                </bpmn:message>
-                """
+            definitions: self.message(named: message)
         )
+    }
+
+    private static func message(named name: String) -> String {
+        """
+        <bpmn:message id="Message_1" name="\(name)">
+          <bpmn:extensionElements><zeebe:subscription correlationKey="=drillId" /></bpmn:extensionElements>
+        </bpmn:message>
+        """
+    }
+
+    private static func catching(_ id: String) -> String {
+        """
+        <bpmn:intermediateCatchEvent id="\(id)">
+          <bpmn:messageEventDefinition id="\(id)_Definition" messageRef="Message_1" />
+        </bpmn:intermediateCatchEvent>
+        """
+    }
+
+    private static func timer(_ id: String, _ duration: String) -> String {
+        """
+        <bpmn:intermediateCatchEvent id="\(id)">
+          <bpmn:timerEventDefinition id="\(id)_Definition">
+            <bpmn:timeDuration xsi:type="bpmn:tFormalExpression">\(duration)</bpmn:timeDuration>
+          </bpmn:timerEventDefinition>
+        </bpmn:intermediateCatchEvent>
+        """
     }
 
     private static func task(_ id: String, _ type: String) -> String {

@@ -43,7 +43,7 @@ struct AnnouncedLoss: Hashable, Sendable {
 extension LedgerContents {
     /// Whether an instance may wait for ever, because its message was never sent or may be lost.
     func mayLackMessage(_ instance: BegunInstance) -> Bool {
-        guard instance.model == .message else { return false }
+        guard instance.model.hasMessage else { return false }
         return instance.messageKey == nil
             || self.losses.contains { $0.covers(instance.publication, of: instance.messageKey) }
     }

@@ -26,7 +26,7 @@ struct Audit {
         guard let key = instance.key else {
             // Perhaps executed; if it was, then once, and it must end like all others unless it waits for a message
             // that was never sent.
-            guard let only = found.first, instance.model != .message else { return [] }
+            guard let only = found.first, !instance.model.hasMessage else { return [] }
             return self.outcomeFindings(id, only, instance.model, records)
         }
         guard let state = records.instances[key] else {
@@ -35,7 +35,7 @@ struct Audit {
         if found != [key] {
             return [Finding(.wrong, "\(id) was acknowledged as \(key), but is \(found.first ?? "nowhere")")]
         }
-        if instance.model == .message, instance.messageKey == nil, state == "ACTIVE" { return [] }
+        if instance.model.hasMessage, instance.messageKey == nil, state == "ACTIVE" { return [] }
         return self.outcomeFindings(id, key, instance.model, records)
     }
 
@@ -69,6 +69,9 @@ struct Audit {
                 let kind: Finding.Kind = count > 1 ? .doubled : .lost
                 findings.append(Finding(kind, "instance \(key) (\(id)) passed \(element) \(count) times, not once"))
             }
+        }
+        if records.completedElements[key]?[LoadModels.doubleElement] != nil {
+            findings.append(Finding(.doubled, "instance \(key) (\(id)) got its message a second time"))
         }
         return findings
     }

@@ -80,6 +80,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case retire
     /// `kill -9` for good; after `lasting` the cluster makes the node's replicas anew.
     case lose
+    /// Groups are added; a node is killed for `lasting` while slots move to them; then the last group is drained.
     case addGroups = "add-groups"
     /// A minority loses its machines; after `lasting` new ones take their place by `cluster replace`.
     case replace

@@ -1,5 +1,8 @@
 /// What is rehearsed: a load, faults in it, and what is expected. Read from a file in `chaos/`.
 package struct Scenario: Hashable, Sendable {
+    /// As many as a cluster may have: `GroupCounts.limit`, which drills do not import.
+    package static let groupLimit = 1_024
+
     package var name: String
     /// What is believed to be true, and is shown to be wrong when the drill fails.
     package var hypothesis: String
@@ -100,6 +103,11 @@ package enum LoadModel: String, CaseIterable, Hashable, Sendable {
     case retries
     /// Like `timer`, but whoever creates it waits for its result.
     case awaited
+    /// Like `message`, but for seconds either the message is kept or the instance waits; then it listens for a double.
+    case mailbox
+
+    /// Whether the load publishes a message for each instance.
+    var hasMessage: Bool { self == .message || self == .mailbox }
 }
 
 /// What clients and workers do during a drill.

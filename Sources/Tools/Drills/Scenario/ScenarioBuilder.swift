@@ -30,7 +30,7 @@ enum ScenarioBuilder {
             faults: faults,
             expectations: try Self.expectations(members["expectations"] ?? root),
             serveOptions: options,
-            groups: try members["groups"]?.integer(1...32) ?? 1,
+            groups: try members["groups"]?.integer(1...Scenario.groupLimit) ?? 1,
             sites: sites
         )
         if let node = members["sites"] { try Self.checkSites(scenario, node) }
@@ -116,7 +116,7 @@ enum ScenarioBuilder {
             shift: try members["shift"]?.duration(-86_400 * 365...86_400 * 365) ?? 0,
             limit: try members["limit"]?.duration(0.001...60) ?? 0,
             bits: try members["bits"]?.integer(1...1_000) ?? 0,
-            total: try members["total"]?.integer(2...32) ?? 0
+            total: try members["total"]?.integer(2...Scenario.groupLimit) ?? 0
         )
     }
 
