@@ -5,9 +5,9 @@ import Records
 import Simulation
 import StateStore
 
-/// Messages between groups: instances anywhere wait under a few correlation keys, and some are cancelled while a message
-/// is on its way to them. Every waiter has a lasting message published for its key, so one that is lost or stuck keeps
-/// the world from coming to rest.
+/// Messages between groups: instances anywhere wait under a few correlation keys, and some are cancelled while a
+/// message is on its way to them. Every waiter has a lasting message published for its key, so one that is lost or
+/// stuck keeps the world from coming to rest.
 final class SimulatedMessages {
     private struct Acknowledged {
         var number: Int
