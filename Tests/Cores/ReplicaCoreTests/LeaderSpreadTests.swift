@@ -23,8 +23,8 @@ import Testing
         var spread = LeaderSpread(node: NodeID(1))
         var groups: [UInt32] = [1, 2, 3, 4, 5, 6]
         var steps: [WallTime] = []
-        for second in 0..<120 {
-            let now = WallTime(Int64(second) * 1_000)
+        for tenth in 0..<200 {
+            let now = WallTime(Int64(tenth) * 100)
             guard let step = spread.next(led(groups), reach: all, now: now) else { continue }
             #expect(step.to == NodeID(UInt64((step.group.rawValue - 1) % 3 + 1)))
             groups.removeAll { $0 == step.group.rawValue }
@@ -32,7 +32,7 @@ import Testing
         }
         #expect(groups == [1, 4])
         #expect(steps.first == WallTime(LeaderSpread.settling))
-        #expect(zip(steps, steps.dropFirst()).allSatisfy { $1 - $0 >= LeaderSpread.settling })
+        #expect(zip(steps, steps.dropFirst()).allSatisfy { $1 - $0 == LeaderSpread.pause })
     }
 
     @Test func `nothing goes to a node that is away, behind, or no voter`() {

@@ -28,7 +28,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "7:5b0d1d479a9d118551f1bf4d293f90e6")
+        #expect(state.digest.description == "8:c72f0de92ea724a42c03939e22050ac4")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {

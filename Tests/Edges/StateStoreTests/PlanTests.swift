@@ -29,7 +29,9 @@ import Testing
         var count = 0
         for record in Schema.records {
             let sql = Schema.sql(record)
-            for text in [sql.byKey, sql.removal, sql.update(1 << 1)] {
+            // A row that is all key is never updated.
+            let updates = [sql.update(1 << 1)].filter { !$0.contains("SET  WHERE") }
+            for text in [sql.byKey, sql.removal] + updates {
                 let plan = try Self.plan(of: text, state)
                 #expect(plan.allSatisfy { $0.hasPrefix("SEARCH") }, "\(plan): \(text)")
             }

@@ -124,8 +124,11 @@ final class EngineGroup {
 
     /// A follower's state: the stored events, read back and applied.
     /// - Parameter archives: whether the follower drops finished instances as soon as it may.
-    func replayed(archives: Bool = false) throws -> (state: SQLiteState, events: [Event]) {
+    func replayed(archives: Bool = false, groups: Int = 1) throws -> (state: SQLiteState, events: [Event]) {
         let replica = try SQLiteState.inMemory()
+        try replica.begin()
+        try replica.foundInstanceGroups(groups, in: number)
+        try replica.commit(replica.position)
         var decoded: [Event] = []
         for entry in entries {
             try replica.begin()

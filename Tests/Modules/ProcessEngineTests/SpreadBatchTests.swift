@@ -138,7 +138,8 @@ import Testing
         #expect(ended.itemCount == 15 && ended.completedCount == done && ended.failedCount == 0)
         #expect(try activeCount(instances) == 15 - done)
         #expect(ended.state == .canceled ? states.count { $0 == .canceled } == 15 - done : done == 15)
-        // The first two groups were founded with rows that no event has made.
-        for group in cluster.groups[2...] { #expect(try group.replayed().state.digest == group.state.digest) }
+        for group in cluster.groups {
+            #expect(try group.replayed(groups: cluster.groups.count - 1).state.digest == group.state.digest)
+        }
     }
 }

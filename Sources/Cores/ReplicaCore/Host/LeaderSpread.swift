@@ -33,8 +33,10 @@ package struct LeaderSpread: Sendable {
         var next = WallTime.min
     }
 
-    /// For so many milliseconds a group stays where it was elected, and everything after a step.
+    /// For so many milliseconds a group stays where it was elected.
     package static let settling: Int64 = 10_000
+    /// Milliseconds between two hand-overs of a node; less for one that leads more than ten groups.
+    package static let pause: Int64 = 1_000
     /// After an attempt the next one for the same group waits so many milliseconds, and twice as long each time.
     package static let patience: Int64 = 60_000
     private static let longestPatience: Int64 = 3_600_000
@@ -61,7 +63,8 @@ package struct LeaderSpread: Sendable {
         let present = Set(led.map(\.group))
         since = since.filter { present.contains($0.key) }
         for group in present where since[group] == nil { since[group] = now }
-        guard lastStep == .min || now - lastStep >= Self.settling else { return nil }
+        let pause = min(Self.pause, Self.settling / Int64(max(1, led.count)))
+        guard lastStep == .min || now - lastStep >= pause else { return nil }
         for group in led.sorted(by: { $0.group < $1.group }) {
             guard let wanted = group.preferred ?? Self.leader(of: group.group, among: group.members), wanted != node
             else {

@@ -1,8 +1,8 @@
 import Identifiers
 import Records
 
-/// Messages for instances in other groups (`docs/internals/groups.md`). The group of a slot keeps its messages and knows
-/// who waits for one; the others tell it who does, and it tells them what has come.
+/// Messages for instances in other groups (`docs/internals/groups.md`). The group of a slot keeps its messages and
+/// knows who waits for one; the others tell it who does, and it tells them what has come.
 extension Execution {
     /// Tells another group something: once, and in order with all else that it is told.
     func tell(_ target: GroupID, _ content: Transfer) throws {

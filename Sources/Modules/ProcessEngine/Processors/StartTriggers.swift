@@ -37,8 +37,8 @@ extension Execution {
     }
 
     /// Opens what starts instances of a new definition and closes what started those of the one before. Where there are
-    /// several groups of instances, each has the start events of messages, which come to one of them only. The first has
-    /// the others for all: each would start instances.
+    /// several groups of instances, each has the start events of messages, which come to one of them only. The first
+    /// has the others for all: each would start instances.
     func openStartTriggers(of definition: DefinitionRecord, replacing earlier: DefinitionRecord?) throws {
         guard group != EngineGroups.cluster else { return }
         let known = try earlier.map { try closeStartTriggers(of: $0.key) } ?? [:]

@@ -1,3 +1,4 @@
+import Identifiers
 package import Records
 
 /// What groups tell each other about slots (`docs/internals/groups.md`).
