@@ -81,6 +81,8 @@ final class GroupLoop: @unchecked Sendable {
     private var pace: WritePace
     /// How many ended instances were given to the history in all.
     private var given = 0
+    /// How far the state was saved when it last gave its caches back.
+    private var releasedAt: LogIndex?
     private var historyMark = HistoryMark()
 
     private var replica: Replica { host.replica }
@@ -200,6 +202,8 @@ final class GroupLoop: @unchecked Sendable {
         replica.stretchSaves(by: pace.saveStretch)
         publish()
         tellHistory()
+        let saved = files.state.position.appliedIndex
+        if replica.isAsleep, saved != releasedAt, files.state.releaseMemory() { releasedAt = saved }
         guard !mailbox.hasNews else { return .goesOn }
         let time = hasEnded ? min(host.wakeTime, nextGiving) : host.wakeTime
         return .rests(until: time, expectsCommand: ended.hasCommand && replica.isAlone)

@@ -122,6 +122,7 @@ struct GroupStarter {
                     }
                 }
                 try GroupStarter.check(state, against: status)
+                state.releaseMemory()
                 var raft = raft
                 raft.applied = state.position.appliedIndex
                 var limits = ReplicaLimits()

@@ -82,7 +82,7 @@ final class HistoryRunner: Sendable {
         let opened = Work(archiver, HistoryEraser(live: live, folder: folder), readers)
         work.withLock { $0 = opened }
         // A partition that is begun after one look does not expire before the next.
-        let interval = min(max(retention.milliseconds, 10_000), 60_000)
+        let interval = isFrugal ? 10_000 : min(max(retention.milliseconds, 10_000), 60_000)
         later(1_000) { $0.look(every: interval, isFrugal: isFrugal) }
     }
 

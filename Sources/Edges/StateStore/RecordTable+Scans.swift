@@ -235,7 +235,7 @@ extension RecordTable {
             if found == nil { absent = id }
             return found
         }
-        var parameters = ParameterWriter(byKey)
+        var parameters = ParameterWriter(try byKey.prepared())
         try id.write(columns: &parameters)
         guard let (row, bytes) = try parameters.first({ (try Self.read(&$0), $0.bytesRead) }) else {
             absent = id

@@ -58,7 +58,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// The table's bit in `OpenChanges.tables`.
     let mark: UInt128
     let sql: RecordSQL
-    let byKey: Statement
+    let byKey: LazyStatement
     let writer: RecordWriter<Element>
     let ownerIndex = Element.table.ownerIndex
     @exclusivity(unchecked) var scans: [ScanShape: Statement] = [:]
@@ -121,8 +121,8 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         self.columns = Element.columns
         precondition(columns.count <= 64, "Expected at most 64 columns of \(Element.table.name)")
         self.sql = RecordSQL(Element.table, columns)
-        self.byKey = try database.prepare(sql.byKey)
-        self.writer = try RecordWriter(writer, sql)
+        self.byKey = LazyStatement(database) { [sql] in sql.byKey }
+        self.writer = RecordWriter(writer, sql)
         self.hasUniqueIndex = Element.table.indexes.contains(where: \.isUnique)
         self.before = RowLook(columns: columns.count)
         self.after = RowLook(columns: columns.count)

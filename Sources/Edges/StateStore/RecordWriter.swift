@@ -7,8 +7,8 @@ import SQLite
 final class RecordWriter<Element: Record> {
     private let database: Database
     private let sql: RecordSQL
-    private let insertion: Statement
-    private let removal: Statement
+    private let insertion: LazyStatement
+    private let removal: LazyStatement
     /// One for each set of columns that changed together.
     @exclusivity(unchecked) private var updates: [UInt64: Statement] = [:]
     /// Kept between changes, so that they need no memory of their own.
@@ -16,11 +16,11 @@ final class RecordWriter<Element: Record> {
     /// The columns of which no two rows may have the same values.
     private let uniqueColumns: UInt64
 
-    init(_ database: Database, _ sql: RecordSQL) throws {
+    init(_ database: Database, _ sql: RecordSQL) {
         self.database = database
         self.sql = sql
-        self.insertion = try database.prepare(sql.insertion)
-        self.removal = try database.prepare(sql.removal)
+        self.insertion = LazyStatement(database) { sql.insertion }
+        self.removal = LazyStatement(database) { sql.removal }
         self.uniqueColumns = sql.table.indexes.reduce(0) {
             $0 | IndexOrder($1, of: sql.table, sql.columns).uniqueColumns
         }
@@ -51,13 +51,13 @@ final class RecordWriter<Element: Record> {
                 let changed = changedColumns(stored.row, row)
                 if changed != 0 { try update(row, changed) }
             } else {
-                try row.insert(by: insertion)
+                try row.insert(by: insertion.prepared())
             }
         }
     }
 
     private func remove(_ id: Element.ID) throws {
-        var parameters = ParameterWriter(removal)
+        var parameters = ParameterWriter(try removal.prepared())
         try id.write(columns: &parameters)
         try parameters.run()
     }

@@ -180,6 +180,17 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         self.writer.tracker.content = content
     }
 
+    /// Gives back the pages that the connections have cached, for a group that is idle.
+    ///
+    /// - Returns: false, and does nothing, while another thread saves.
+    @discardableResult
+    package func releaseMemory() -> Bool {
+        guard begun == nil, checkpointing == nil else { return false }
+        // Without it the pages only stay.
+        for connection in [database, reader] { try? connection.execute("PRAGMA shrink_memory") }
+        return true
+    }
+
     deinit {
         begun?.saving.abandon()
         checkpointing?.abandon()

@@ -27,16 +27,13 @@ import Testing
         }
     }
 
-    @Test func `new instances go to the group with the fewest open requests that has a leader`() {
+    @Test func `new instances go to one group until it has enough, then to the least busy that has a leader`() {
         let router = Router()
-        #expect(router.spread(6, create).sorted() == [1, 1, 2, 2, 3, 3])
+        #expect(router.spread(33, create) == [2] + Array(repeating: 3, count: 32))
+        #expect(router.spread(2, create) == [1, 1])
 
-        router.router.end(in: 2)
-        #expect(router.spread(1, create) == [2])
-
-        router.router.end(in: 2)
-        #expect(router.spread(4, create, without: 2).sorted() == [1, 1, 3, 3])
-        #expect(router.spread(1, create, without: 1, 2, 3) == [2], "one has to wait for a leader somewhere")
+        #expect(router.spread(2, create, without: 1) == [2, 2])
+        #expect(router.spread(1, create, without: 1, 2, 3) == [1], "one has to wait for a leader somewhere")
     }
 
     /// Where new instances go at a node that leads group 2 of three, with so many requests open at a time.
@@ -44,7 +41,7 @@ import Testing
         var router = GroupRouter(groups: [1, 2, 3])
         var pending: [GroupID] = []
         var counts = [0, 0, 0]
-        for _ in 0..<240 {
+        for _ in 0..<6_000 {
             if pending.count == open { router.end(in: pending.removeFirst()) }
             let route = router.route(create, key: nil, hasLeader: { _ in true }, isLedHere: { $0 == 2 })
             guard case .spread(let group) = route else { continue }
@@ -55,11 +52,11 @@ import Testing
     }
 
     @Test func `a busy node prefers the groups that it leads, until they are busier than the others`() {
-        #expect(shares(open: 1) == [80, 80, 80], "who waits for each answer gains nothing")
+        #expect(shares(open: 1) == [2_000, 2_000, 2_000], "who waits for each answer gains nothing")
         let few = shares(open: 3)
-        #expect(few[1] >= 200 && few.allSatisfy { $0 > 0 }, "\(few)")
-        let many = shares(open: 60)
-        #expect(many.allSatisfy { $0 >= 60 }, "\(many)")
+        #expect(few[1] >= 5_000 && few[0] + few[2] >= 256, "\(few)")
+        let many = shares(open: 300)
+        #expect(many.allSatisfy { $0 >= 1_500 }, "\(many)")
     }
 
     @Test func `the choice among a thousand groups looks at few, and reaches all`() {
@@ -70,7 +67,9 @@ import Testing
             return false
         }
         for _ in 0..<1_000 {
-            chosen.insert(router.route(create, key: nil, hasLeader: { _ in true }, isLedHere: isLedHere))
+            let route = router.route(create, key: nil, hasLeader: { _ in true }, isLedHere: isLedHere)
+            chosen.insert(route)
+            if case .spread(let group) = route { router.end(in: group) }
         }
         #expect(looks <= 16_000 && chosen.count == 1_000)
     }
@@ -98,7 +97,7 @@ import Testing
 
         #expect(commands.allSatisfy { router.route($0) == .to(2) })
         #expect(router.route(create, key: "a") == .to(2))
-        #expect(router.spread(4, create).sorted() == [1, 1, 2, 2])
+        #expect(Set(router.spread(100, create)) == [1, 2])
     }
 
     @Test func `what has a key goes to its group, and unknown keys to the first`() {

@@ -22,7 +22,7 @@ package struct GroupRouter: Sendable {
     private var open: [Int]
     /// With whom the next search for a group begins.
     private var turn = 0
-    private var preference = LocalPreference()
+    private var stint = Stint()
 
     /// - Parameter groups: those with instances; not empty.
     package init(groups: [GroupID]) {
@@ -67,7 +67,7 @@ package struct GroupRouter: Sendable {
         case .anywhere:
             guard groups.count > 1 else { return .to(groups[0]) }
             if let key { return .to(slots.run(of: Slot(of: key, tenantID: command.tenantID)).group) }
-            return .spread(leastBusy(hasLeader, isLedHere))
+            return .spread(spread(hasLeader, isLedHere))
         case .inTurn:
             if let key { return .to(counts.firstHome(ofKey: key)) }
             turn = (turn + 1) % groups.count
@@ -83,7 +83,7 @@ package struct GroupRouter: Sendable {
     /// What was spread to a group is over.
     package mutating func end(in group: GroupID) {
         if let index = position(of: group) { open[index] -= 1 }
-        preference.end()
+        stint.end()
     }
 
     /// Groups are numbered from 1 without a gap.
@@ -92,24 +92,33 @@ package struct GroupRouter: Sendable {
         return groups.indices.contains(index) ? index : nil
     }
 
-    private mutating func leastBusy(_ hasLeader: (GroupID) -> Bool, _ isLedHere: (GroupID) -> Bool) -> GroupID {
+    private mutating func spread(_ hasLeader: (GroupID) -> Bool, _ isLedHere: (GroupID) -> Bool) -> GroupID {
+        var chosen = stint.begin(loads: open)
+        if let index = chosen, !takesInstances(index) || !hasLeader(groups[index]) { chosen = nil }
+        let index = chosen ?? leastBusy(hasLeader, isLedHere)
+        if chosen == nil { stint.start(at: index) }
+        open[index] += 1
+        return groups[index]
+    }
+
+    private func takesInstances(_ index: Int) -> Bool { index < counts.serving && !drained.contains(groups[index]) }
+
+    private mutating func leastBusy(_ hasLeader: (GroupID) -> Bool, _ isLedHere: (GroupID) -> Bool) -> Int {
         turn = (turn + 1) % groups.count
-        let handicap = preference.begin(groups: groups.count)
+        let handicap = stint.handicap
         var best: Int?
         var bestLoad = Int.max
         var first: Int?
         for offset in groups.indices {
-            if offset >= LocalPreference.compared, best != nil { break }
+            if offset >= Stint.compared, best != nil { break }
             let index = (turn + offset) % groups.count
-            guard index < counts.serving, !drained.contains(groups[index]) else { continue }
+            guard takesInstances(index) else { continue }
             if first.map({ open[index] < open[$0] }) ?? true { first = index }
             guard open[index] < bestLoad else { continue }
             let load = open[index] + (handicap > 0 && !isLedHere(groups[index]) ? handicap : 0)
             guard load < bestLoad, hasLeader(groups[index]) else { continue }
             (best, bestLoad) = (index, load)
         }
-        let chosen = best ?? first ?? 0
-        open[chosen] += 1
-        return groups[chosen]
+        return best ?? first ?? 0
     }
 }

@@ -77,21 +77,21 @@ struct IdleGroupsMeasurement {
         defer { server.stop() }
         let endpoint = Endpoint(port: server.port)
         try Placement.waitForRest(at: endpoint)
-        return try self.footprint(of: [server], at: [endpoint])
+        return try self.footprint(of: [server], at: [endpoint], groups: groups)
     }
 
     private func onThreeNodes(groups: Int) throws -> Footprint {
         let cluster = try self.setup.cluster(groups: groups)
         defer { cluster.stop() }
-        return try self.footprint(of: cluster.nodes.compactMap(\.server), at: cluster.endpoints)
+        return try self.footprint(of: cluster.nodes.compactMap(\.server), at: cluster.endpoints, groups: groups)
     }
 
     /// - Parameter servers: in the order of their starts; their groups have just come to rest.
-    private func footprint(of servers: [ServerProcess], at endpoints: [Endpoint]) throws -> Footprint {
+    private func footprint(of servers: [ServerProcess], at endpoints: [Endpoint], groups: Int) throws -> Footprint {
         let startSeconds = (monotonicNanoseconds() - servers[0].startTime).seconds
         let definitionKey = try self.setup.model.deploy(SequentialClient(endpoints[0]))
-        try pause(seconds: self.setup.load.warmUpSeconds)
         let processIDs: [pid_t] = servers.map(\.processID)
+        try groups > 1 ? Self.waitUntilIdle(processIDs) : pause(seconds: self.setup.load.warmUpSeconds)
         let before = Consumption.current(servers: processIDs)
         try pause(seconds: self.setup.load.seconds)
         let used = Consumption.current(servers: processIDs) - before
@@ -108,6 +108,18 @@ struct IdleGroupsMeasurement {
             .keys(self.setup.model, at: endpoints)
         try Verification(client: SequentialClient(endpoints[0])).requireActive(keys, definitionKey: definitionKey)
         return footprint
+    }
+
+    /// Each group saves the deployment a few seconds later, and closes its history after twenty more. Servers that are
+    /// still busy after two minutes are measured as they are.
+    private static func waitUntilIdle(_ processIDs: [pid_t]) throws {
+        var quietSeconds = 0
+        for _ in 0..<120 where quietSeconds < 20 {
+            let before = Consumption.current(servers: processIDs)
+            try pause(seconds: 1)
+            let used = Consumption.current(servers: processIDs) - before
+            quietSeconds = used.serverProcessorSeconds < 1 ? quietSeconds + 1 : 0
+        }
     }
 
     private func add(_ id: String, _ place: String, one: Footprint, many: Footprint, _ report: inout Report) {
