@@ -83,7 +83,12 @@ final class FileScan: Sendable {
     private func pass() throws {
         let started = ContinuousClock.now
         known.withLock { $0.bytesOfPass = 0 }
-        for (group, source) in sources().sorted(by: { $0.key < $1.key }) { try scan(group, source) }
+        let all = sources().sorted { $0.key < $1.key }
+        for (group, source) in all {
+            try scan(group, source)
+            // To open the files of a small group costs more than to read them.
+            if all.count > NodeGroups.few, !signal.rest(seconds: 0.5) { throw Stopped() }
+        }
         try scanLog()
         let seconds = (ContinuousClock.now - started) / .seconds(1)
         known.withLock { progress in

@@ -63,6 +63,7 @@ final class GroupLoop: @unchecked Sendable {
     private var lastGiven: WallTime = 0
     /// As of which entry the placement table was read.
     private var placementIndex = LogIndex.zero
+    private var nextPlacement = WallTime.min
     private var lastLeader: NodeID?
     /// Whether those who wait were last told that the group sleeps; nil before they were told anything.
     private var wasAsleep: Bool?
@@ -479,7 +480,9 @@ final class GroupLoop: @unchecked Sendable {
     /// Only between batches does the state show nothing but what is committed.
     private func publishPlacement() {
         guard replica.appliedIndex != placementIndex, !replica.hasOpenBatch, replica.damage == nil else { return }
-        placementIndex = replica.appliedIndex
+        // Reading the links to many groups takes a while, and each of them answers a deployment.
+        guard connections.placement.visibleCount <= NodeGroups.few || clock.now >= nextPlacement else { return }
+        (placementIndex, nextPlacement) = (replica.appliedIndex, clock.now + 250)
         do {
             // First, so that no table is seen with slots that are older than it.
             if let slots = try files.state.slotTable()?.slots { connections.placement.adopt(slots: slots) }

@@ -42,8 +42,9 @@ struct NodeGroups: Sendable {
     var served: [GroupRunner] { all.filter { $0.isHosted && !$0.isElsewhere } }
     /// All that a replica runs of, also one that is still coming or about to go.
     var hosted: [GroupRunner] { possible[...threads.highestGroup].filter(\.isHosted) }
-    /// Whether there are so many groups that what each does by itself has to be rationed.
-    var areMany: Bool { placement.visibleCount > 32 }
+    /// With more groups than this, what each does by itself has to be rationed.
+    static let few = 32
+    var areMany: Bool { placement.visibleCount > Self.few }
 
     /// All that somebody may wait for.
     var inUse: [GroupRunner] {

@@ -30,6 +30,18 @@ import Testing
         #expect(try cluster.outgoing(0).isEmpty)
     }
 
+    @Test func `a deployment reaches many groups in a wave, which one that does not answer cannot stop`() throws {
+        let cluster = try SeveralGroups(40)
+
+        _ = try cluster.deploy("service-task")
+        #expect(Set(cluster.underWay.map(\.to)).count == 32)
+        try cluster.deliver(except: 3)
+        #expect(try cluster.outgoing(0).map(\.to) == [3] && cluster.answers.isEmpty)
+
+        try cluster.settle()
+        #expect(cluster.answers.map(\.request) == [.client("deployment")])
+    }
+
     @Test func `a deployment that changes nothing waits for the one before`() throws {
         let cluster = try SeveralGroups(2)
         _ = try cluster.deploy("service-task")

@@ -75,10 +75,7 @@ package final class Engine: ModuleRuntime {
         group: GroupID,
         limit: Int
     ) throws -> [(command: InternalCommand, to: GroupID)] {
-        // Whoever was ever told something.
-        try state.rows(GroupLinkRecord.self).scan(limit: .max).flatMap { link in
-            try retransmission.begin(to: link.group, from: group, limit: limit, in: state).map { ($0, link.group) }
-        }
+        try retransmission.wave(from: group, limit: limit, in: state)
     }
 
     // MARK: Budgets

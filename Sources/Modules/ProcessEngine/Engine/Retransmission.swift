@@ -7,15 +7,53 @@ import Records
 /// the first few again; when the last of those is acknowledged, more follow at once, until the outbox has no more. That
 /// is remembered in memory alone: whoever forgets it begins again with the next upkeep.
 final class Retransmission {
+    typealias Sending = (command: InternalCommand, to: GroupID)
+
+    /// So many groups are sent to at once.
+    private static let waveWidth = 32
     /// What follows an acknowledgement at most.
     private static let windowCount = 128
     private static let windowBytes = 4 << 20
 
     /// For each group that may lack more, the last sequence that was sent again.
     private var ends: [GroupID: Int64] = [:]
+    /// The last group that a wave has reached; nil when it has reached all.
+    private var reached: GroupID?
+
+    /// The oldest transfers to the next groups that lack some, at most `limit` to each. Many groups get theirs in a
+    /// wave that goes on as they acknowledge: a thousand that woke at once would miss their heartbeats.
+    func wave(from source: GroupID, limit: Int, in state: any GroupState) throws -> [Sending] {
+        let isUnderWay = reached != nil
+        let found = try advance(by: Self.waveWidth, from: source, limit: limit, in: state)
+        return found.isEmpty && isUnderWay ? try wave(from: source, limit: limit, in: state) : found
+    }
+
+    /// What is to be sent now that a group has acknowledged something; mostly nothing.
+    func continueWave(after target: GroupID, from source: GroupID, in state: any GroupState) throws -> [Sending] {
+        guard reached != nil, try state.outbox(targetGroup: target, limit: 1).isEmpty else { return [] }
+        return try advance(by: 1, from: source, limit: 16, in: state)
+    }
+
+    private func advance(by count: Int, from source: GroupID, limit: Int, in state: any GroupState) throws -> [Sending]
+    {
+        var (found, left) = ([Sending](), count)
+        while left > 0 {
+            let last = reached.map { GroupLinkRecord(group: $0).id }
+            let links = try state.rows(GroupLinkRecord.self).scan(after: last, limit: left)
+            let isEnd = links.count < left
+            for link in links {
+                let commands = try begin(to: link.group, from: source, limit: limit, in: state)
+                found += commands.map { ($0, link.group) }
+                if !commands.isEmpty { left -= 1 }
+            }
+            reached = isEnd ? nil : links.last?.group
+            if isEnd { break }
+        }
+        return found
+    }
 
     /// The oldest transfers to a group, at most `limit`.
-    func begin(to target: GroupID, from source: GroupID, limit: Int, in state: any GroupState) throws
+    private func begin(to target: GroupID, from source: GroupID, limit: Int, in state: any GroupState) throws
         -> [InternalCommand]
     {
         let records = try state.outbox(targetGroup: target, limit: limit)

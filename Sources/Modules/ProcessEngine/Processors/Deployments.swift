@@ -266,6 +266,9 @@ extension Execution {
         for command in try retransmission.resume(after: sequence, to: targetGroup, from: group, in: state) {
             release(.forward(command, to: targetGroup))
         }
+        for (command, target) in try retransmission.continueWave(after: targetGroup, from: group, in: state) {
+            release(.forward(command, to: target))
+        }
         if try state.isAwaited(record) { try answerUnlessOnItsWay(record) }
     }
 
@@ -287,6 +290,9 @@ extension Execution {
     /// Whether some group of instances has neither acknowledged this transfer nor been passed over.
     func isOnItsWay(_ sequence: Int64) throws -> Bool {
         guard group == EngineGroups.cluster else { return false }
+        // The last group is reached last, which spares most acknowledgements a look at all of them.
+        let newest = try state.rows(OutboxRecord.self).scan(isReversed: true, limit: 4)
+        if try newest.contains(where: { try $0.sequence == sequence && state.isAwaited($0) }) { return true }
         return try state.instanceGroups().contains { target in
             // What a new group gets under the same number is something else, and nobody waits for it.
             guard let record = try state.outboxRecord(targetGroup: target, sequence: sequence) else { return false }
