@@ -410,6 +410,7 @@ package final class Replica {
     private func proceed() throws {
         isInterrupted = false
         let mayInterrupt = interruptions < Self.interruptionLimit
+        var appliedBytes = 0
         repeat {
             campaignIfDue()
             sendNoticesIfDue()
@@ -420,7 +421,9 @@ package final class Replica {
             expireParked()
             // Others wait for what is to be sent and made durable, and clients for their answers: that leaves first.
             if mayInterrupt, hasUrgentActions, !applyQueue.isEmpty || isSaveDue || mayExecute { return interrupt() }
-            try applyQueued()
+            appliedBytes += try applyQueued()
+            // A replica that catches up must still answer heartbeats, and leave its thread to other groups.
+            if appliedBytes >= limits.appliedBytesPerStep, hasReady { return interrupt() }
             if mayInterrupt, hasUrgentActions, isSaveDue || mayExecute { return interrupt() }
             if isSaveDue { try beginSave() }
         } while try hasReady || executeBatch()
@@ -442,13 +445,16 @@ package final class Replica {
         }
     }
 
-    private func applyQueued() throws {
+    /// - Returns: the size of the entries.
+    private func applyQueued() throws -> Int {
         // What cannot be applied now stays with the core, which then hands out no more.
-        guard !applyQueue.isEmpty, damage == nil, block == nil, waitingEntries.isEmpty else { return }
+        guard !applyQueue.isEmpty, damage == nil, block == nil, waitingEntries.isEmpty else { return 0 }
         let works = applyQueue
         applyQueue = []
-        try apply(works.flatMap(\.entries))
+        let entries = works.flatMap(\.entries)
+        try apply(entries)
         for work in works { raft.applied(work.acknowledgement) }
+        return entries.reduce(0) { $0 + $1.payload.count }
     }
 
     func handle(_ ready: Ready) throws {

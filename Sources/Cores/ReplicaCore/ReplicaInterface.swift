@@ -206,6 +206,8 @@ package struct ReplicaLimits: Hashable, Sendable {
     package var leaseGraceMilliseconds: Int64 = 0
     /// How often a leader has the members' states compared, in milliseconds; 0 never does.
     package var checkMilliseconds: Int64 = 1_000
+    /// A step that has applied entries of so many bytes ends. They are compressed: this is some hundred instances.
+    package var appliedBytesPerStep = 32 << 10
     /// Reads and changes of members that may wait.
     package var waitingReads = 16_384
     package var waitingChanges = 64

@@ -71,9 +71,10 @@ final class GroupRounds {
     }
 
     private func advance(_ loop: GroupLoop) -> GroupLoop.Progress {
+        let end = clock.now + Self.gatherMilliseconds
         for _ in 0..<Self.stepLimit {
             let progress = loop.step(send: send)
-            guard case .goesOn = progress else { return progress }
+            guard case .goesOn = progress, clock.now < end else { return progress }
         }
         return .goesOn
     }

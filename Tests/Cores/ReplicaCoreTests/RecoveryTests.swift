@@ -8,6 +8,19 @@ import Testing
 @testable import ProcessEngine
 
 @Suite struct RecoveryTests {
+    @Test func `a replica that is far behind applies its log in short steps`() throws {
+        let first = try ReplicaHarness()
+        try first.define()
+        for _ in 0..<50 { try first.submit(ReplicaHarness.create("{}")) }
+
+        var limits = ReplicaLimits()
+        limits.appliedBytesPerStep = 300
+        let second = try ReplicaHarness(storage: first.storage, limits: limits)
+
+        #expect(second.replica.appliedIndex > first.replica.appliedIndex)
+        #expect(second.mostAppliedInStep <= 10)
+    }
+
     @Test func `after a crash between the log and the state, the state catches up`() throws {
         let harness = try ReplicaHarness()
         try harness.define()

@@ -45,6 +45,7 @@ final class ReplicaHarness {
     private(set) var settled: [ExecutionMark] = []
     private(set) var told: [StateReport] = []
     private(set) var repairs: [StateRepair] = []
+    private(set) var mostAppliedInStep = 0
     /// What operators are shown.
     private(set) var quarantines: [QuarantineRecord] = []
     /// Whether log work stays undone until `finishPersisting`.
@@ -80,6 +81,7 @@ final class ReplicaHarness {
         var configuration = RaftConfiguration(id: NodeID(id), group: group)
         configuration.asynchronousStorageWrites = true
         configuration.randomSeed = id
+        configuration.maxApplyingBytes = limits.appliedBytesPerStep
         configuration.applied = inner.position.appliedIndex
         let raft = try RaftNode(configuration: configuration, storage: storage)
         replica = try Replica(
@@ -111,7 +113,9 @@ final class ReplicaHarness {
         if let newTime { time = newTime }
         var inputs = first
         repeat {
+            let applied = replica.appliedIndex
             let actions = try replica.step(inputs, time: time)
+            mostAppliedInStep = max(mostAppliedInStep, replica.appliedIndex.distance(from: applied))
             inputs = []
             for action in actions {
                 switch action {
