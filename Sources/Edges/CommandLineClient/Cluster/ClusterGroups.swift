@@ -33,8 +33,8 @@ struct ClusterGroupsCommand: ParsableCommand {
             abstract: "Add groups to a running cluster.",
             discussion: """
                 New groups get all definitions, then their share of new instances and of the slots, with the messages \
-                in them; running instances stay where they are. All nodes must run. A cluster with more than one \
-                group does not support a standby site yet.
+                in them; running instances stay where they are. All nodes must run. There is no way back to one \
+                group, and a cluster with several does not support a standby site yet.
 
                 \(example("groups add --total 6"))
                 """
