@@ -78,7 +78,8 @@ import Testing
     }
 
     @Test func `every table is narrowed down to the row and the field`() throws {
-        for (table, _) in Schema.replicatedTables where table != "membership" {
+        // A watched name is all key: it has no field that could differ.
+        for (table, _) in Schema.replicatedTables where !["membership", "watched_name"].contains(table) {
             try withFolders { left, right in
                 let key = try texts(
                     "SELECT group_concat(name) FROM pragma_table_info('\(table)') WHERE pk > 0",

@@ -107,13 +107,13 @@ import Testing
 
     /// A seed of the scenario that notices each mistake.
     static let planted: [(defect: Defect, seed: UInt64)] = [
-        (.answersBeforeCommit, 1), (.appliedIndexApart, 1), (.cacheTrustedAtOpen, 13), (.dispatchesBeforeCommit, 42),
-        (.givenUpPagesTrusted, 13), (.noSync, 2), (.unboundedInstances, 3), (.sessionsLostInSnapshot, 6),
-        (.wallClockTime, 4), (.keysDroppedEarly, 2), (.deploymentsForgotten, 2), (.activationsRepeatedBlindly, 49),
-        (.awaitedResultsDropped, 12), (.deadlinesWaitForDisk, 38), (.batchesWithoutEnd, 3),
-        (.crashMarksForgottenEarly, 8), (.promotionInOneGroup, 16), (.logCutUnderSnapshot, 12),
-        (.leaderDigestIsTruth, 35), (.damagedStateServes, 12), (.repairedStateNotCompared, 12),
-        (.voidsWithoutMajority, 12), (.checkVotesCountedTwice, 35),
+        (.answersBeforeCommit, 1), (.appliedIndexApart, 1), (.cacheTrustedAtOpen, 18), (.dispatchesBeforeCommit, 42),
+        (.givenUpPagesTrusted, 18), (.noSync, 2), (.unboundedInstances, 3), (.sessionsLostInSnapshot, 6),
+        (.wallClockTime, 4), (.keysDroppedEarly, 2), (.deploymentsForgotten, 2), (.activationsRepeatedBlindly, 66),
+        (.awaitedResultsDropped, 20), (.deadlinesWaitForDisk, 38), (.batchesWithoutEnd, 3),
+        (.crashMarksForgottenEarly, 13), (.promotionInOneGroup, 16), (.logCutUnderSnapshot, 47),
+        (.leaderDigestIsTruth, 35), (.damagedStateServes, 35), (.repairedStateNotCompared, 51),
+        (.voidsWithoutMajority, 91), (.checkVotesCountedTwice, 35),
         (.pageSumsSkipped, 83), (.gapInEventStream, 40),
     ]
 
