@@ -6,8 +6,7 @@ import Identifiers
 /// There is no queue: what is owed follows from the book. One notice is under way at a time, and the next waits until
 /// the book says that it was delivered, so a new leader repeats one at most.
 struct ChannelDispatcher: Sendable {
-    /// In milliseconds. Lets a site's alarm catch up with those of its nodes, and a burst become one summary.
-    private static let gatherTime: Int64 = 1_000
+    /// In milliseconds.
     private static let longestBackOff: Int64 = 60_000
     /// More notices than this within a minute are folded into summaries.
     private static let burstLimit = 6
@@ -58,7 +57,7 @@ struct ChannelDispatcher: Sendable {
         }
         let since = owedSince ?? now
         owedSince = since
-        guard now - since >= Self.gatherTime else { return nil }
+        guard now - since >= AlarmBook.gatherTime else { return nil }
         if route.audience == .aggregator { return owed }
         recentSends.removeAll { now - $0 > 60_000 }
         // In turns after failures: one that the receiver rejects must not hold up the others.

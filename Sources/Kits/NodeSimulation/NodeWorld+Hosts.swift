@@ -14,7 +14,7 @@ extension NodeWorld {
     // MARK: Life
 
     func start(_ host: SimulatedHost) {
-        guard !host.isUp, !host.isGone else { return }
+        guard !host.isUp, !host.isGone, host.id != self.heldDown else { return }
         let cut = self.mayCutAtStart && self.chance(60) ? self.random.next(below: 30) : nil
         do {
             if self.options.has(.appliedIndexApart), host.life > 0 {

@@ -34,6 +34,8 @@ final class NodeWorld: SimulatedWorld {
     /// Links over which nothing passes, one per direction.
     var cuts: Set<Link> = []
     private(set) var isHealing = false
+    /// A node that a check has ended. A restart that was planned after an earlier crash must not bring it back.
+    var heldDown: NodeID?
     /// When a member with a wrong state last said something of it, which may take its time on its way.
     var lastWrongReport = -NodeWorld.reportTime
     static let reportTime = 20_000
@@ -162,7 +164,7 @@ final class NodeWorld: SimulatedWorld {
         self.health.clear()
     }
 
-    private var summary: String {
+    var summary: String {
         let hosts = self.hosts.map { host -> String in
             guard host.isUp else { return "\(host.id) \(host.isGone ? "gone" : "down")" }
             let groups = host.groups.map { group in

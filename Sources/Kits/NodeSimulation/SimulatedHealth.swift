@@ -192,12 +192,14 @@ final class SimulatedHealth {
         let victim = self.world.host(voters[self.world.random.next(below: voters.count)])
         let alarm = "node-down:node-\(victim.id)"
         self.world.end(victim)
+        self.world.heldDown = victim.id
         let isSilent = self.world.random.next(below: 2) == 0
         self.endings[victim.id] = (victim.life, isSilent)
         let limit = Self.detectionTime + (isSilent ? Self.longestPatience : 0)
         guard self.await("\(alarm) is on record", within: limit, { self.book?[alarm]?.isOpen == true }),
             self.await("\(alarm) is told", within: Self.restTime, { self.told[alarm] == .raised })
         else { return }
+        self.world.heldDown = nil
         self.world.start(victim)
         _ = self.awaitRest()
     }
@@ -224,7 +226,7 @@ final class SimulatedHealth {
         guard !self.world.hasViolation else { return false }
         let open = self.book?.alarms.filter(\.isOpen).map(\.name) ?? []
         let untold = self.told.filter { $0.value != .cleared }.keys.sorted()
-        self.world.violation("liveness: \(claim); open: \(open), not told as cleared: \(untold)")
+        self.world.violation("liveness: \(claim); open: \(open), not told as cleared: \(untold); \(self.world.summary)")
         return false
     }
 }

@@ -19,6 +19,9 @@ package struct AlarmBook: Hashable, Sendable {
     package static let silenceLimit = 100
     package static let historyLimit = 1_000
     package static let channelLimit = 16
+    /// Milliseconds before an alarm is told. Lets a site's alarm catch up with those of its nodes, and a burst become
+    /// one summary.
+    package static let gatherTime: Int64 = 1_000
     private static let commentBytes = 500
     /// An alarm that is raised again within so many milliseconds goes on counting.
     private static let relapse: Int64 = 600_000
@@ -41,13 +44,23 @@ package struct AlarmBook: Hashable, Sendable {
 
     package func state(of alarm: AlarmRecord, at now: GroupTime) -> AlarmState {
         guard alarm.isOpen else { return .cleared }
+        if silenceStart(of: alarm, at: now) != nil || alarm.finding.inhibitedBy != nil { return .silenced }
+        return alarm.acknowledgedAt == nil ? .raised : .acknowledged
+    }
+
+    /// Nil if no silence covers the alarm.
+    private func silenceStart(of alarm: AlarmRecord, at now: GroupTime) -> GroupTime? {
         // What ended during a silence does not wake anybody just because it has yet to clear.
         let earliest = alarm.isPresent ? now : alarm.lastSeenAt
-        let isSilenced = silences.contains {
+        let covering = silences.filter {
             $0.startsAt <= now && earliest < $0.endsAt && alarm.finding.matches($0.pattern)
         }
-        if isSilenced || alarm.finding.inhibitedBy != nil { return .silenced }
-        return alarm.acknowledgedAt == nil ? .raised : .acknowledged
+        return covering.map(\.startsAt).min()
+    }
+
+    /// Later, people may know of the alarm although no delivery is on record: its leader may have ended in between.
+    private static func isUntold(_ alarm: AlarmRecord, at time: GroupTime) -> Bool {
+        time < alarm.firstSeenAt.later(by: gatherTime)
     }
 
     /// - Throws: `Rejection`; nothing has changed then.
@@ -61,7 +74,8 @@ package struct AlarmBook: Hashable, Sendable {
             put(alarm)
         case .clear(let name):
             guard var alarm = self[name], alarm.isOpen, !alarm.isPresent else { return }
-            alarm.wasMuted = state(of: alarm, at: now) != .raised
+            let mutedAt = [silenceStart(of: alarm, at: now), alarm.acknowledgedAt].compactMap { $0 }.min()
+            if let mutedAt, Self.isUntold(alarm, at: mutedAt) { alarm.wasMuted = true }
             alarm.clearedAt = now
             alarm.revision &+= 1
             put(alarm)
@@ -86,6 +100,7 @@ package struct AlarmBook: Hashable, Sendable {
         guard var alarm = self[finding.id], alarm.isOpen else {
             var alarm = AlarmRecord(name: finding.id, finding: finding, firstSeenAt: now, lastSeenAt: now)
             alarm.isWithoutQuorum = isWithoutQuorum
+            alarm.wasMuted = finding.inhibitedBy != nil
             if let last = self[finding.id], let end = last.clearedAt, now < end.later(by: Self.relapse) {
                 alarm.count = last.count &+ 1
             }
@@ -99,6 +114,7 @@ package struct AlarmBook: Hashable, Sendable {
             note("escalated", alarm.name, finding.summary, now)
         }
         if !alarm.isPresent { alarm.count &+= 1 }
+        alarm.wasMuted = finding.inhibitedBy != nil && (alarm.wasMuted || Self.isUntold(alarm, at: now))
         alarm.finding = finding
         alarm.finding.severity = max(severity, finding.severity)
         alarm.isPresent = true

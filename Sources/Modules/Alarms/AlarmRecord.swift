@@ -19,7 +19,8 @@ package struct AlarmRecord: Hashable, Sendable {
     package var lastSeenAt: GroupTime = 0
     package var acknowledgedAt: GroupTime?
     package var clearedAt: GroupTime?
-    /// Whether it was acknowledged, silenced or inhibited when it cleared.
+    /// Whether it was muted before anybody could be told of it, and stayed so. While it is open, only a larger alarm
+    /// counts; silences and acknowledgements do when it clears.
     package var wasMuted = false
     /// The last notification that each channel has accepted.
     package var deliveries: [AlarmDelivery] = []

@@ -32,6 +32,23 @@ import Testing
         #expect(try follower.rows(SilenceRecord.self).scan(limit: .max).count == 1)
     }
 
+    @Test(arguments: [(0, true), (900, true), (2_500, false)])
+    func `the end of an inhibited alarm is kept quiet only if nobody can have been told of it`(
+        inhibitedAt: Int64,
+        isQuiet: Bool
+    ) throws {
+        var book = AlarmBook()
+        var finding = AlarmKind.nodeDown.finding(.critical, "node-2", "")
+        if inhibitedAt > 0 { try book.apply(.seen(finding), at: 0) }
+        finding.inhibitedBy = "quorum-lost:cluster"
+
+        for change in [AlarmChange.seen(finding), .gone(alarm: finding.id), .clear(alarm: finding.id)] {
+            try book.apply(change, at: GroupTime(inhibitedAt))
+        }
+
+        #expect(book[finding.id]?.wasMuted == isQuiet)
+    }
+
     @Test func `what users wrote cannot break out of a name or a line`() {
         let findings = ["a\r\nBcc: x", "a\r\nBcc:\tx", String(repeating: "ü", count: 999)].map {
             AlarmKind.jobsUnattended.finding(.warning, $0, $0)
