@@ -450,9 +450,9 @@ let package = Package(
         .testTarget(
             name: "ProcessEngineTests",
             dependencies: [
-                "Alarms", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers", "Identity",
-                "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules",
-                "StateStore", "Objects",
+                "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers",
+                "Identity", "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite",
+                "Schedules", "StateStore", "Objects",
             ],
             path: "Tests/Modules/ProcessEngineTests",
             exclude: ["Golden", "Models"],

@@ -251,8 +251,7 @@ extension RecordTable {
 
     /// Reads a row and some of those behind it, which costs hardly more than the one.
     private func readOn(from id: Element.ID) throws -> Element? {
-        let statement = try following ?? database.prepare(sql.following)
-        following = statement
+        let statement = try following.prepared()
         var found: Element?
         var (count, bytes) = (0, 0)
         var parameters = ParameterWriter(statement)

@@ -89,7 +89,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// The number of the last row that was read by its id, or read along with one.
     @exclusivity(unchecked) var lastRead = Int64.max
     /// Reads a row and those behind it.
-    @exclusivity(unchecked) var following: Statement?
+    let following: LazyStatement
     /// Rows that stand side by side in an index, read together.
     @exclusivity(unchecked) var stretches = RowStretches<Element>()
     /// Where the last scan of an instance's rows began that SQLite had to answer.
@@ -122,6 +122,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         precondition(columns.count <= 64, "Expected at most 64 columns of \(Element.table.name)")
         self.sql = RecordSQL(Element.table, columns)
         self.byKey = LazyStatement(database) { [sql] in sql.byKey }
+        self.following = LazyStatement(database) { [sql] in sql.following }
         self.writer = RecordWriter(writer, sql)
         self.hasUniqueIndex = Element.table.indexes.contains(where: \.isUnique)
         self.before = RowLook(columns: columns.count)

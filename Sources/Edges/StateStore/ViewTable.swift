@@ -177,6 +177,8 @@ extension ViewTable {
         ]) {
             "(\($0.own).startedKey IS NOT NULL)"
         },
+        // A key begins with its group.
+        "correlatedSubscription.partitionId": .computed { "(\($0.own).correlatedSubscriptionKey >> 51)" },
         "clusterVariable.scope": .computed { "CASE WHEN \($0.own).tenantId IS NULL THEN 'GLOBAL' ELSE 'TENANT' END" },
         "fileContent.content": .computed {
             "(SELECT hex(content) FROM resource WHERE resource.resourceKey = \($0.own).resourceKey)"

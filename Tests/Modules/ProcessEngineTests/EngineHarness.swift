@@ -74,6 +74,27 @@ final class EngineGroup {
         return state.digest == before
     }
 
+    /// Goes on as after a restore of these entries: with a new state, and keys that jump ahead.
+    ///
+    /// - Parameter founded: how many groups of instances the cluster began with.
+    func restore(
+        _ log: [(position: StatePosition, bytes: [UInt8])],
+        founded: Int,
+        _ environment: EngineEnvironment
+    ) throws {
+        let restored = try SQLiteState.inMemory()
+        try restored.begin()
+        try restored.foundInstanceGroups(founded, in: number)
+        try restored.commit(restored.position)
+        entries = log
+        try follow(from: 0, restored)
+        position = try #require(log.last).position
+        position.keyCounter += 1 << 40
+        state = restored
+        try state.commit(position)
+        try restart(environment)
+    }
+
     private func follow(from count: Int, _ state: SQLiteState) throws {
         for entry in entries[count...] {
             try state.begin()

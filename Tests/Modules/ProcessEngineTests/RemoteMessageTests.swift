@@ -93,6 +93,31 @@ import Testing
         #expect(cluster.groups[1].entries.dropFirst(before).allSatisfy { $0.bytes.count < 3_000 })
     }
 
+    @Test func `kept messages reach an instance of their own group in small entries, too`() throws {
+        var limits = EngineLimits()
+        limits.contentBytesPerCommand = 3_000
+        let cluster = try SeveralGroups(1, limits: limits)
+        _ = try cluster.deploy("boundary-message")
+        try cluster.settle()
+        let value = Array("\"\(String(repeating: "x", count: 1_000))\"".utf8)
+        let variables = VariableDocument([.init(name: "note", value: value)])
+        let information = Command.publishMessage(
+            .init(name: "info", correlationKey: "d", timeToLiveMilliseconds: 60_000, variables: variables)
+        )
+        for _ in 0..<5 { try cluster.send(information, to: 1) }
+        let state = cluster.groups[1].state
+        func correlated() throws -> Int { try state.rows(CorrelatedSubscriptionRecord.self).scan(limit: 9).count }
+
+        _ = try cluster.create("boundary-message", in: 1)
+        #expect(try correlated() == 2)
+
+        for _ in 0..<20 {
+            guard let next = try state.continuations(after: Key(0), limit: 1).first else { break }
+            try cluster.run(.scheduled(.continueSteps(next.key)), in: 1)
+        }
+        #expect(try correlated() == 5)
+    }
+
     @Test func `a message that is sent again has its variables`() throws {
         let cluster = try ready()
         _ = try cluster.create("receive", in: 2)

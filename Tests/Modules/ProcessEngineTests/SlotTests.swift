@@ -6,12 +6,12 @@ import StateStore
 import Testing
 
 /// Three groups whose slots move. Requests find their group as they do at a gateway.
-private final class MovingGroups {
+final class MovingGroups {
     let cluster: SeveralGroups
     private var move: SlotMove?
 
-    init(founded: Int = 3, models: String = "receive") throws {
-        var limits = EngineLimits()
+    init(founded: Int = 3, models: String = "receive", limits: EngineLimits = EngineLimits()) throws {
+        var limits = limits
         limits.slotRowsPerStep = 4
         cluster = try SeveralGroups(3, founded: founded, limits: limits)
         _ = try cluster.deploy(models, "message-start")
@@ -280,6 +280,77 @@ private func publication(_ name: String, _ key: String, id: String? = nil, value
         #expect(try groups.state(of: instance)?.state == .completed)
         #expect(try groups.cluster.create("receive", in: 3) == Answer.content(Answer.Redirection(to: 1)))
         #expect(throws: Rejection.self) { try retire(1) }
+    }
+
+    @Test func `a group looks at only so many ended instances to retire`() throws {
+        var limits = EngineLimits()
+        limits.endedInstancesAtRetirement = 2
+        let groups = try MovingGroups(limits: limits)
+        for _ in 0..<3 { try groups.cancel(try groups.wait(for: "d", in: 3)) }
+        try groups.begin(SlotMove(try #require(try groups.table().runs.last), to: 2))
+        try groups.cluster.settle()
+        #expect(throws: Rejection.self) { try groups.cluster.send(.retireGroup(3), to: 3) }
+
+        let state = groups.cluster.groups[3].state
+        try state.begin()
+        try state.removeArchived(instances: state.finishedInstances(limit: 1))
+        try state.commit(state.position)
+
+        #expect(try groups.cluster.send(.retireGroup(3), to: 3) == .done)
+    }
+
+    @Test func `a step of a move copies only so many rows, whatever it passes besides`() throws {
+        var limits = EngineLimits()
+        limits.slotChangesPerStep = 2
+        let groups = try MovingGroups(limits: limits)
+        try groups.ask(publication("go", "d"), key: "stays")
+        try groups.finishMove(of: "d", to: 3)
+        for number in 0..<3 { try groups.ask(publication("go", "a"), key: "p\(number)") }
+
+        try groups.beginMove(of: "a", to: 1)
+        try groups.cluster.deliver(except: 3)
+
+        #expect(try groups.kept("go", "a").count { $0.key.group == 1 } == 2)
+    }
+
+    @Test func `an awaited request whose group has forgotten it is told its instance by the receipt that moved`() throws
+    {
+        let groups = try MovingGroups(models: "service-task")
+        let cluster = groups.cluster
+        let creation = Command.createInstance(
+            .init(definition: .processID("service-task", version: nil), awaitedResult: .init(fetchVariables: []))
+        )
+        try cluster.send(creation, to: 2, key: "c")
+        try groups.finishMove(of: "c", to: 3)
+        try cluster.run(.scheduled(.forgetRequests(.client, through: cluster.now)), in: 2)
+
+        let request = RequestedCommand(id: .client("c"), command: creation)
+        let moved = try cluster.groups[3].machine.repetition(
+            of: request,
+            state: cluster.groups[3].state,
+            now: cluster.now
+        )
+        let instance = try #require(try groups.rows(ProcessInstanceRecord.self).first).key
+        let (there, back) = (Answer.Redirection(to: 2, instance: instance), Answer.Redirection(to: 3))
+        #expect(moved == .answered(.content(there)))
+        #expect(try cluster.send(creation, to: 2, key: "c") == Answer.content(back))
+
+        var trail = RedirectionTrail(from: 2)
+        let steps = [back, there, back].map { trail.step(after: $0) }
+        let expected: [RedirectionTrail.Step] = [
+            .ask(3, afterMilliseconds: 0), .ask(2, afterMilliseconds: 0), .answer(.resultLost(instance)),
+        ]
+        #expect(steps == expected)
+    }
+
+    @Test func `a request waits for a hand-over at the new group, and looks back at the old one now and then`() {
+        var trail = RedirectionTrail(from: 1)
+        let named: [GroupID] = [2, 1, 1, 1, 1, 2, 1]
+
+        let steps = named.map { trail.step(after: Answer.Redirection(to: $0)) }
+
+        let expected: [(GroupID, Int)] = [(2, 0), (2, 2), (2, 4), (2, 6), (1, 8), (2, 0), (2, 10)]
+        #expect(steps == expected.map { RedirectionTrail.Step.ask($0.0, afterMilliseconds: $0.1) })
     }
 
     @Test func `the first group hears of the messages that it watches, from added groups too`() throws {

@@ -66,6 +66,7 @@ struct RollForward {
         try checkCompleteness()
         self.gaps = gaps
         for gap in gaps { try close(gap, isAllowed: purpose == .salvage) }
+        if !gaps.isEmpty { try repairSlots() }
         for group in groups where group.group == ObjectUpkeep.home {
             lostObjects = try (chunks ?? ChunkRestore(from: backup)).copy(
                 for: group.state,
@@ -157,6 +158,16 @@ struct RollForward {
             )
         }
         try groups.first { $0.group == (gap.missing == .sent ? source : target) }?.skip(gap)
+    }
+
+    private func repairSlots() throws {
+        var states: [GroupID: any GroupState] = [:]
+        for group in groups {
+            try group.state.begin()
+            states[group.group] = group.state
+        }
+        try SlotRepair.apply(to: states)
+        for group in groups { group.state.keep() }
     }
 
     /// What was restored.

@@ -48,10 +48,8 @@ final class SpreadCommands: Sendable {
     @inline(__always)
     func ask(_ group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
         let outcome = await askOnce(group, command, options)
-        guard groups.placement.visibleCount > 1, let next = outcome.answer?.as(Answer.Redirection.self)?.group else {
-            return outcome
-        }
-        return await follow(to: next, command, options)
+        guard groups.placement.visibleCount > 1, let redirection = outcome.redirection else { return outcome }
+        return await follow(redirection, from: group, command, options)
     }
 
     @inline(__always)
@@ -67,30 +65,35 @@ final class SpreadCommands: Sendable {
         )
     }
 
-    /// A group has named another one for the request. While a slot changes hands, each of two groups names the other:
-    /// then the request waits a moment.
+    /// A group has named another one for the request.
     @inline(never)
-    private func follow(to first: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
+    private func follow(
+        _ first: Answer.Redirection,
+        from origin: GroupID,
+        _ command: Command,
+        _ options: RequestOptions
+    ) async -> RequestOutcome {
         let deadline = ContinuousClock.now + options.timeout
-        var (group, rest) = (first, options)
-        var asked: Set<GroupID> = []
-        var pause = Duration.milliseconds(2)
-        while rest.timeout > .zero, !Task.isCancelled {
-            asked.insert(group)
-            let outcome = await askOnce(group, command, rest)
-            guard let next = outcome.answer?.as(Answer.Redirection.self)?.group else { return outcome }
-            if asked.contains(next) {
-                try? await Task.sleep(for: pause)
-                pause = min(pause * 2, .milliseconds(50))
-                asked = []
+        var (redirection, rest) = (first, options)
+        var trail = RedirectionTrail(from: origin)
+        while !Task.isCancelled, ContinuousClock.now < deadline {
+            switch trail.step(after: redirection) {
+            case .answer(let answer): return .answered(answer)
+            case .ask(let group, let pause):
+                if pause > 0 { try? await Task.sleep(for: .milliseconds(pause)) }
+                rest.timeout = ContinuousClock.now.duration(to: deadline)
+                guard rest.timeout > .zero, !Task.isCancelled else { continue }
+                let outcome = await askOnce(group, command, rest)
+                guard let next = outcome.redirection else { return outcome }
+                redirection = next
             }
-            group = next
-            rest.timeout = ContinuousClock.now.duration(to: deadline)
         }
         return .refused(reason: "the slot of this request is on its way to another group; see 'thalweg cluster plan'")
     }
 }
 
 extension RequestOutcome {
-    fileprivate var answer: Answer? { if case .answered(let answer) = self { answer } else { nil } }
+    fileprivate var redirection: Answer.Redirection? {
+        if case .answered(let answer) = self { answer.as(Answer.Redirection.self) } else { nil }
+    }
 }

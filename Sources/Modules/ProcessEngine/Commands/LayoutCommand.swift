@@ -41,10 +41,24 @@ extension Answer {
         package static let number: UInt8 = 51
 
         package let group: GroupID
+        /// The instance whose result is awaited, if a receipt says that the request has made it in that group.
+        package let instance: Key?
 
-        package init(to group: GroupID) { self.group = group }
-        package init(from reader: inout ByteReader) throws { group = try reader.group() }
-        package func write(to writer: inout ByteWriter) { writer.write(group) }
+        package init(to group: GroupID, instance: Key? = nil) {
+            self.group = group
+            self.instance = instance
+        }
+
+        package init(from reader: inout ByteReader) throws {
+            group = try reader.group()
+            instance = try Key?(from: &reader)
+        }
+
+        package func write(to writer: inout ByteWriter) {
+            writer.write(group)
+            instance.write(to: &writer)
+        }
+
         package var receipt: Receipt? { nil }
     }
 }

@@ -42,6 +42,10 @@ package struct EngineLimits: Hashable, Sendable {
     /// Rows that one step of a move of slots looks at, and their bytes.
     package var slotRowsPerStep = 1_000
     package var slotBytesPerStep = 512 << 10
+    /// Rows that it copies or removes. The hand-over waits behind the last step.
+    package var slotChangesPerStep = 250
+    /// Instances that a group looks at to find that none runs. Those that have ended leave for the history soon.
+    package var endedInstancesAtRetirement = 10_000
     /// Signals that are kept for one suspended instance.
     package var keptSignals: Int32 = 1_000
     /// Steps of one expression.

@@ -176,10 +176,9 @@ extension Execution {
 
     func creation(_ key: Key, _ definition: Key, _ command: Command.CreateInstance) throws -> Repetition {
         // The receipt may have come with its slot, while the instance stays where it is.
-        if let keeper = key.group, keeper != group,
-            try command.awaitedResult != nil || state.definition(definition) == nil
-        {
-            return .redirected(to: keeper)
+        if let keeper = key.group, keeper != group {
+            if command.awaitedResult != nil { return .redirected(to: keeper, instance: key) }
+            if try state.definition(definition) == nil { return .redirected(to: keeper) }
         }
         let record = try state.processInstance(key)
         var variables: VariableDocument?
@@ -226,8 +225,8 @@ extension Execution {
 }
 
 extension Repetition {
-    fileprivate static func redirected(to group: GroupID) -> Repetition {
-        .answered(.content(Answer.Redirection(to: group)))
+    fileprivate static func redirected(to group: GroupID, instance: Key? = nil) -> Repetition {
+        .answered(.content(Answer.Redirection(to: group, instance: instance)))
     }
 }
 

@@ -73,20 +73,10 @@ extension Execution {
             isInterrupting: record.isInterrupting,
             tenantID: record.tenantID
         )
-        let kept = try keptMessages(for: wanted)
-        var (count, bytes) = (0, 0)
-        for message in kept {
-            var writer = ByteWriter()
-            message.write(to: &writer)
-            bytes += writer.bytes.count
-            guard count == 0 || bytes <= environment.limits.contentBytesPerCommand else { break }
-            count += 1
-        }
-        let isPageFull = !record.isInterrupting && kept.count == environment.limits.subscriptionsPerMessage
-        let hasMore = count < kept.count || isPageFull
-        for (place, message) in kept.prefix(count).enumerated() {
+        let (kept, hasMore) = try keptMessages(for: wanted)
+        for (place, message) in kept.enumerated() {
             try markTaken(message, by: record.processID)
-            try send(message, to: record, for: nil, hasMore: hasMore && place == count - 1)
+            try send(message, to: record, for: nil, hasMore: hasMore && place == kept.count - 1)
         }
     }
 

@@ -217,7 +217,7 @@ extension Execution {
                 isInterrupting: true,
                 tenantID: tenantID
             )
-            return try keptMessages(for: wanted, since: start.key).map { (start: start, message: $0) }
+            return try keptMessages(for: wanted, since: start.key).messages.map { (start: start, message: $0) }
         }
         guard let next = candidates.min(by: { $0.message.key < $1.message.key }),
             try startInstance(next.start, with: next.message) != nil
@@ -258,43 +258,54 @@ extension Execution {
             try !instance(subscription.processInstanceKey).isSuspended
         else { return }
         if try announce(subscription, isNew: true) { return }
-        let messages = try keptMessages(for: subscription)
+        let (messages, hasMore) = try keptMessages(for: subscription)
         for message in messages {
             try markTaken(message, by: subscription.processID)
             try trigger(subscription, with: message)
             if subscription.isInterrupting { return }
         }
         count(furtherSteps: messages.count)
-        if messages.count == environment.limits.subscriptionsPerMessage {
-            enqueue(.resume(event: MessageEvent.number, key))
-        }
+        guard hasMore else { return }
+        let limits = environment.limits
+        // The next one may be so large that it needs an entry to itself.
+        if messages.count < limits.subscriptionsPerMessage { count(furtherSteps: limits.stepsPerCommand) }
+        enqueue(.resume(event: MessageEvent.number, key))
     }
 
-    /// The messages that a new subscription may take, the oldest first: one if it interrupts, otherwise at most a page.
+    /// The messages that a new subscription may take, the oldest first: one if it interrupts, otherwise as many as fit
+    /// into one entry, and at least one.
     ///
     /// - Parameter start: the key of a start event's subscription, which takes nothing that is older.
-    func keptMessages(for subscription: SubscriptionRecord, since start: Key? = nil) throws -> [MessageRecord] {
+    func keptMessages(
+        for subscription: SubscriptionRecord,
+        since start: Key? = nil
+    ) throws -> (messages: [MessageRecord], hasMore: Bool) {
         let limit = environment.limits.subscriptionsPerMessage
-        let wanted = subscription.isInterrupting ? 1 : limit
+        // Each may be large.
+        let pageSize = min(limit, 32)
         var found: [MessageRecord] = []
-        var last = start ?? Key(0)
+        var (last, bytes) = (start ?? Key(0), 0)
         // Messages that this process has had stay buffered for others, and must not hide the ones behind them.
-        for _ in 0..<Execution.subscriptionPages where found.count < wanted {
+        for _ in 0..<(Execution.subscriptionPages * limit / pageSize) {
             let page = try state.messages(
                 name: subscription.messageName,
                 correlationKey: subscription.correlationKey,
                 tenantID: subscription.tenantID,
                 after: last,
-                limit: limit
+                limit: pageSize
             )
-            found += page.filter { message in
-                guard message.expiresAt > now, !message.isCorrelated(to: subscription.processID) else { return false }
-                return start == nil || !message.isOlder(thanStartOf: subscription.processID)
+            for message in page where message.expiresAt > now && !message.isCorrelated(to: subscription.processID) {
+                if start != nil, message.isOlder(thanStartOf: subscription.processID) { continue }
+                if subscription.isInterrupting { return ([message], false) }
+                bytes += message.approximateByteCount
+                guard found.isEmpty || bytes <= environment.limits.contentBytesPerCommand else { return (found, true) }
+                found.append(message)
+                if found.count == limit { return (found, true) }
             }
-            guard page.count == limit, let next = page.last else { break }
+            guard page.count == pageSize, let next = page.last else { break }
             last = next.key
         }
-        return Array(found.prefix(wanted))
+        return (found, false)
     }
 
     func expireMessage(_ key: Key) throws {

@@ -11,15 +11,16 @@ extension Execution {
     private struct Budget {
         var rows: Int
         var bytes: Int
+        /// Rows that are copied or removed: requests wait behind these, in both groups.
+        var changes = Int.max
         var isUntouched = true
 
         /// The first row of a step is taken however large it is.
         mutating func take(_ row: some Record) -> Bool {
-            var writer = ByteWriter()
-            row.write(to: &writer)
-            guard isUntouched || (rows > 0 && writer.bytes.count <= bytes) else { return false }
+            let size = row.approximateByteCount
+            guard isUntouched || (rows > 0 && changes > 0 && size <= bytes) else { return false }
             rows -= 1
-            bytes -= writer.bytes.count
+            bytes -= size
             isUntouched = false
             return true
         }
@@ -44,7 +45,12 @@ extension Execution {
     private func advance(_ present: SlotMoveRecord) throws {
         var record = present
         let move = record.move
-        var budget = Budget(rows: environment.limits.slotRowsPerStep, bytes: environment.limits.slotBytesPerStep)
+        let limits = environment.limits
+        var budget = Budget(
+            rows: limits.slotRowsPerStep,
+            bytes: limits.slotBytesPerStep,
+            changes: limits.slotChangesPerStep
+        )
         var changes: [SlotChange] = []
         while record.isCopying == present.isCopying, try goThroughTable(&record, &budget, &changes) {
             guard let next = SlotMoveRecord.Phase(rawValue: record.phase.rawValue + 1) else {
@@ -74,61 +80,70 @@ extension Execution {
         _ changes: inout [SlotChange]
     ) throws -> Bool {
         let run = record.move.run
+        func send(_ change: SlotChange) -> Bool {
+            guard run.contains(change.slot) else { return false }
+            changes.append(change)
+            return true
+        }
+        func clear(_ slot: Slot, by event: some EventKind) throws -> Bool {
+            guard run.contains(slot) else { return false }
+            try emit(event)
+            return true
+        }
         switch record.phase {
         case .copyingMessages:
             return try visit(MessageRecord.self, &record.cursor, &budget) { row in
-                if run.contains(row.slot) { changes.append(try copyOfMessage(row)) }
+                guard run.contains(row.slot) else { return false }
+                return send(try copyOfMessage(row))
             }
         case .copyingSubscriptions:
             return try visit(SubscriptionRecord.self, &record.cursor, &budget) { row in
-                let waiter = RemoteSubscriptionRecord(row)
-                if run.contains(waiter.slot) { changes.append(.waits(waiter, isNew: false)) }
+                send(.waits(RemoteSubscriptionRecord(row), isNew: false))
             }
         case .copyingRemoteSubscriptions:
-            return try visit(RemoteSubscriptionRecord.self, &record.cursor, &budget) { row in
-                if run.contains(row.slot) { changes.append(.waits(row, isNew: false)) }
-            }
+            return try visit(RemoteSubscriptionRecord.self, &record.cursor, &budget) { send(.waits($0, isNew: false)) }
         case .copyingInstanceLocks:
             return try visit(ProcessInstanceRecord.self, &record.cursor, &budget) { row in
-                for lock in try heldLocks(of: row) where run.contains(lock.slot) {
-                    changes.append(.lock(lock, isHeld: true))
-                }
+                var isCopied = false
+                for lock in try heldLocks(of: row) where send(.lock(lock, isHeld: true)) { isCopied = true }
+                return isCopied
             }
         case .copyingRemoteLocks:
-            return try visit(SlotLockRecord.self, &record.cursor, &budget) { row in
-                if run.contains(row.slot) { changes.append(.lock(row, isHeld: true)) }
-            }
+            return try visit(SlotLockRecord.self, &record.cursor, &budget) { send(.lock($0, isHeld: true)) }
         case .copyingReceipts:
             return try visit(ClientReceiptRecord.self, &record.cursor, &budget) { row in
-                if let change = row.change, run.contains(change.slot) { changes.append(change) }
+                guard let change = row.change else { return false }
+                return send(change)
             }
         case .clearingMessages:
             return try visit(MessageRecord.self, &record.cursor, &budget) { row in
-                if run.contains(row.slot) { try emit(MessageRemoved(row.key)) }
+                try clear(row.slot, by: MessageRemoved(row.key))
             }
         case .clearingRemoteSubscriptions:
             return try visit(RemoteSubscriptionRecord.self, &record.cursor, &budget) { row in
-                if run.contains(row.slot) { try emit(RemoteSubscriptionClosed(row.key)) }
+                try clear(row.slot, by: RemoteSubscriptionClosed(row.key))
             }
         case .clearingRemoteLocks:
             return try visit(SlotLockRecord.self, &record.cursor, &budget) { row in
-                if run.contains(row.slot) { try emit(SlotLockRemoved(row.key)) }
+                try clear(row.slot, by: SlotLockRemoved(row.key))
             }
         }
     }
 
     /// No index leads from a slot to its rows, for a group that is alone would have to keep it, too.
+    ///
+    /// - Parameter body: says whether it has copied or removed the row.
     private func visit<Row: Record>(
         _ type: Row.Type,
         _ cursor: inout Key,
         _ budget: inout Budget,
-        _ body: (Row) throws -> Void
+        _ body: (Row) throws -> Bool
     ) throws -> Bool where Row.ID == Key {
         while true {
             let page = try state.rows(type).scan(after: cursor, limit: Self.pageSize)
             for row in page {
                 guard budget.take(row) else { return false }
-                try body(row)
+                if try body(row) { budget.changes -= 1 }
                 cursor = row.id
             }
             if page.count < Self.pageSize { return true }
@@ -228,13 +243,20 @@ extension Execution {
         guard known.move == nil, table.slots.shares[group] == nil else {
             throw Rejection(.invalidState, "Expected a group without slots, but group \(group) still has some")
         }
-        var last = Key(0)
-        // Few have ended and are still here.
-        while let instance = try state.rows(ProcessInstanceRecord.self).scan(after: last, limit: 1).first {
+        let limit = environment.limits.endedInstancesAtRetirement
+        var (last, budget) = (Key(0), Budget(rows: limit, bytes: .max))
+        let haveAllEnded = try visit(ProcessInstanceRecord.self, &last, &budget) { instance in
             guard instance.state != .active else {
                 throw Rejection(.invalidState, "Expected no running instance, but \(instance.key) runs")
             }
-            last = instance.key
+            return false
+        }
+        guard haveAllEnded else {
+            throw Rejection(
+                .invalidState,
+                "Expected at most \(limit) ended instances that are not in the history yet, but group \(group) has "
+                    + "more; try again later"
+            )
         }
         try changeSlots(by: GroupRetired(group: group))
     }

@@ -108,7 +108,7 @@ extension Execution {
             }
             // Messages that came meanwhile are buffered.
             for subscription in try state.subscriptions(elementInstance: element.key) {
-                let oldest = try keptMessages(for: subscription).first?.key ?? latest
+                let oldest = try keptMessages(for: subscription).messages.first?.key ?? latest
                 arrivals.append((oldest, .resume(event: MessageEvent.number, subscription.key)))
             }
         }

@@ -65,8 +65,8 @@ extension View {
             ViewField("processDefinitionKey", .key, from: .instance()),
             ViewField("processDefinitionId", .string, from: .definition()),
             ViewField("businessId", .string, isNullable: true, from: .instance()),
-            // Groups of instances are what clients call partitions; there is one.
-            ViewField("partitionId", .integer, from: .constant(.integer(1))),
+            // Groups of instances are what clients call partitions.
+            ViewField("partitionId", .integer, from: .computed),
             ViewField("tenantId", .string, from: .instance()),
         ]
     )
