@@ -63,7 +63,10 @@ struct EventModel {
     var unfinishedCount: Int { self.instances.values.count { $0.state == .active } }
 
     /// How often a start timer has fired or is still going to.
-    var timerStarts: Int { self.punctualInstances + self.timers.keys.count { self.instancesOfTimers[$0] == nil } }
+    var timerStarts: Int { self.punctualInstances + self.startTimers }
+
+    /// Those that are still going to fire.
+    var startTimers: Int { self.timers.keys.count { self.instancesOfTimers[$0] == nil } }
 
     /// Activations that ended with the latest batch: what is answered to a request of that batch may still name them.
     private var justEnded: Set<Key> = []

@@ -67,10 +67,17 @@ final class HostedGroup {
             incarnation: life,
             firstRead: life << 16
         )
-        self.generation = try log.status(of: number).stateGeneration
+        let status = try log.status(of: number)
+        self.generation = status.stateGeneration
         host.removeGenerations(of: number, but: self.generation)
         let folder = SimulatedHost.folder(number, self.generation)
         let state = try SQLiteState(folder: folder, options: host.stateOptions)
+        // A founder of an added group may have ended between the beginning of its log and that of its state.
+        if Int(number.rawValue) > host.options.foundedGroups, status.stateGeneration == 0,
+            status.snapshot.index == Founding.index
+        {
+            try Founding.prepare(state, members: Membership(configuration: status.snapshot.configuration))
+        }
         self.state = state
         let members = try Membership(decoding: state.membership).configuration
         self.reader = SimulatedLogReader(log: log, group: number, configuration: members)

@@ -20,7 +20,8 @@ package struct NodeScenario: Scenario {
         .deploymentsForgotten, .activationsRepeatedBlindly, .awaitedResultsDropped, .deadlinesWaitForDisk,
         .batchesWithoutEnd, .crashMarksForgottenEarly, .promotionInOneGroup, .logCutUnderSnapshot,
         .leaderDigestIsTruth, .damagedStateServes, .repairedStateNotCompared, .voidsWithoutMajority,
-        .checkVotesCountedTwice, .gapInEventStream, .pageSumsSkipped,
+        .checkVotesCountedTwice, .gapInEventStream, .pageSumsSkipped, .addedGroupsNotSearched, .cursorsOfOneGroup,
+        .lastOccurrenceDropped,
     ]
 
     package func run(seed: UInt64, options: ScenarioOptions) -> ScenarioReport {

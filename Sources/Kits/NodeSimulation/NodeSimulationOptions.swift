@@ -18,8 +18,10 @@ struct NodeSimulationOptions: Sendable {
     var isAlone = false
     /// Whether the group of definitions runs too; otherwise group 1 is given its definitions directly.
     var hasClusterGroup: Bool
-    /// How many groups keep instances. More than one take the group of definitions.
+    /// How many groups keep instances in the end. More than one take the group of definitions.
     var instanceGroups = 1
+    /// How many of them are added while the world runs.
+    var addedGroups = 0
     var faultyTime = 12_000
     /// In this time without faults everything must come to rest.
     var healingTime = 60_000
@@ -61,6 +63,7 @@ struct NodeSimulationOptions: Sendable {
     init(seed: UInt64, scenario: ScenarioOptions = ScenarioOptions()) {
         var random = SplitMix64(seed: seed ^ 0x0DE5_0000_71DE_5EED)
         func range(_ lowest: Int, _ highest: Int) -> Int { lowest + random.next(below: highest - lowest + 1) }
+        let scenario = Self.showingDefects(scenario)
         self.seed = seed
         self.scenario = scenario
         if let time = scenario.faultyTime { self.faultyTime = time }
@@ -95,12 +98,24 @@ struct NodeSimulationOptions: Sendable {
         // Others must take the same course whatever version of the library compresses.
         self.compressesEvents = Self.isChosen(seed, by: 0x0DE5_0000_2517_0004)
         let isAlone = Self.isChosen(seed, by: 0x0DE5_0000_A10E_008C)
-        if isAlone, !scenario.disabledFaults.contains(.alone) { self.beAlone() }
+        self.addedGroups = scenario.addedGroups ?? 0
+        // A server that is alone cannot get more groups.
+        if isAlone, !scenario.disabledFaults.contains(.alone), self.addedGroups == 0 { self.beAlone() }
         if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) { (self.hasAlarms, self.hasClusterGroup) = (true, true) }
         if self.hasClusterGroup, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
         if let groups = scenario.groups { (self.instanceGroups, self.hasClusterGroup) = (groups, true) }
+        precondition(self.foundedGroups > 0, "Expected fewer added groups than groups, but got \(self.addedGroups)")
         // The slots of a drained group move one share at a time.
         if self.instanceGroups > 1 { self.healingTime *= 2 }
+    }
+
+    /// No seed by itself has a world that grows, so the mistakes that show only there bring one along.
+    private static func showingDefects(_ asked: ScenarioOptions) -> ScenarioOptions {
+        let ofGrowth: Set<Defect> = [.addedGroupsNotSearched, .cursorsOfOneGroup, .lastOccurrenceDropped]
+        guard asked.groups == nil, !asked.defects.isDisjoint(with: ofGrowth) else { return asked }
+        var options = asked
+        (options.groups, options.addedGroups, options.faultyTime) = (4, 2, asked.faultyTime ?? 3_000)
+        return options
     }
 
     /// Whether a seed is of the eighth that a number chooses. This is drawn apart from all else, so that the other
@@ -148,10 +163,20 @@ struct NodeSimulationOptions: Sendable {
         }
     }
 
-    /// In their order.
-    var groupNumbers: [GroupID] {
+    /// How many groups keep instances at the start.
+    var foundedGroups: Int { self.instanceGroups - self.addedGroups }
+
+    var hasSearches: Bool { self.scenario.addedGroups != nil }
+
+    /// How often a timer is to start an instance.
+    var timerOccurrences: Int { self.scenario.addedGroups != nil ? 3 : self.scenario.groups != nil ? 1 : 0 }
+
+    /// In their order, with those that will be added.
+    var groupNumbers: [GroupID] { self.groupNumbers(through: self.instanceGroups) }
+
+    func groupNumbers(through last: Int) -> [GroupID] {
         let first = self.hasClusterGroup ? EngineGroups.cluster : EngineGroups.instances
-        return (first.rawValue...UInt32(self.instanceGroups)).map { GroupID($0) }
+        return (first.rawValue...UInt32(last)).map { GroupID($0) }
     }
 
     /// What one command of an instance does before others come first.
@@ -198,6 +223,12 @@ extension FaultKind {
     static let groupRetired = Self("group-retired")
     /// A message was sent to an instance in another group; not a fault, but counted like one.
     static let remoteMessage = Self("remote-message")
+    /// All added groups serve and have their slots; not a fault, but counted like one.
+    static let groupsAdded = Self("groups-added")
+    /// A search over all groups was checked; not a fault, but counted like one.
+    static let search = Self("search")
+    /// It has found an instance in an added group; not a fault, but counted like one.
+    static let foundInAddedGroup = Self("found-in-added-group")
 
     /// What takes other nodes: to be cut off from, to join, or to give back what is damaged.
     static let ofClusters: Set<FaultKind> = [

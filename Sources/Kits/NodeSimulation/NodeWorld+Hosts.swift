@@ -38,12 +38,7 @@ extension NodeWorld {
         guard host.isUp else { return }
         let allBlamed = host.takeBlamed()
         for group in host.groups {
-            group.reader.findSnapshot = { [unowned self, unowned group] in self.snapshot(of: group, atLeast: $0) }
-            self.watchTraps(group, on: host)
-            self.checkers[group.number]?.opened(group, by: host.id)
-            self.attempt(on: host) {
-                try group.core.begin { repeat { try self.takeTurn(host, group, []) } while group.core.hasWorkLeft }
-            }
+            self.begin(group, on: host)
             guard host.isUp else { return }
             let blamed = allBlamed.filter { $0.group == group.number }.map(\.input)
             self.step(host, group, blamed)
@@ -59,6 +54,16 @@ extension NodeWorld {
         self.beginClocks(host)
         self.watchSpace(of: host)
         if self.options.hasAlarms { self.health.begin(on: host) }
+    }
+
+    /// Lets a replica that was just opened take its first steps.
+    func begin(_ group: HostedGroup, on host: SimulatedHost) {
+        group.reader.findSnapshot = { [unowned self, unowned group] in self.snapshot(of: group, atLeast: $0) }
+        self.watchTraps(group, on: host)
+        self.checkers[group.number]?.opened(group, by: host.id)
+        self.attempt(on: host) {
+            try group.core.begin { repeat { try self.takeTurn(host, group, []) } while group.core.hasWorkLeft }
+        }
     }
 
     /// Ends a node by a power cut, or only its process, and plans its next start.

@@ -46,6 +46,8 @@ final class NodeWorld: SimulatedWorld {
     private(set) lazy var operators = SimulatedOperator(self)
     private(set) lazy var placement = SimulatedPlacement(self)
     private(set) lazy var slots = SimulatedSlots(self)
+    private(set) lazy var growth = SimulatedGrowth(self)
+    private(set) lazy var searches = SimulatedSearches(self)
     private(set) lazy var messages = SimulatedMessages(self)
     private(set) lazy var health = SimulatedHealth(self)
 
@@ -72,6 +74,9 @@ final class NodeWorld: SimulatedWorld {
     }
 
     var groupNumbers: [GroupID] { self.options.groupNumbers }
+
+    /// Without those that the operator has not asked for yet.
+    var presentGroups: [GroupID] { self.options.groupNumbers(through: self.growth.wanted) }
 
     /// Of the groups that keep instances, in their order.
     var instanceCheckers: [GroupChecker] {
@@ -104,7 +109,9 @@ final class NodeWorld: SimulatedWorld {
         self.planFault()
         self.clients.begin()
         self.placement.begin()
+        self.growth.begin()
         self.slots.begin()
+        self.searches.begin()
         self.run(until: self.options.faultyTime) { false }
     }
 
@@ -138,7 +145,7 @@ final class NodeWorld: SimulatedWorld {
                 else { return false }
             }
         }
-        return self.slots.isAtRest
+        return self.growth.isDone && self.slots.isAtRest
     }
 
     /// Who leads a group; of several who think so, the one of the newest term.

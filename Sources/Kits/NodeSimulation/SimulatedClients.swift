@@ -13,7 +13,7 @@ final class SimulatedClients {
     private(set) var registers: SimulatedRegisters
     private var workers: SimulatedWorkers
     private let endless: SimulatedEndless
-    private var isDeployed = false
+    private(set) var isDeployed = false
     /// Commands whose outcome somebody still wants to know.
     private(set) var pending = 0
     /// What creations were answered with, by the client's own name for each.
@@ -31,7 +31,10 @@ final class SimulatedClients {
 
     private var events: EventModel? { self.world.checkers[EngineGroups.instances]?.events }
 
-    private var hasStartTimer: Bool { self.world.options.scenario.groups != nil }
+    /// Whether a timer that repeats has occurrences left, which cannot be counted before they have come.
+    private var isTimerRepeating: Bool {
+        self.world.options.timerOccurrences > 1 && self.world.instanceCheckers.contains { $0.events.startTimers > 0 }
+    }
 
     // MARK: Phases
 
@@ -49,7 +52,7 @@ final class SimulatedClients {
     }
 
     /// Whether nobody waits for anything but the ends of instances.
-    var isAtRest: Bool { self.isDeployed && self.pending == 0 && self.registers.isIdle }
+    var isAtRest: Bool { self.isDeployed && self.pending == 0 && self.registers.isIdle && !self.isTimerRepeating }
 
     var restlessness: String {
         var instances: [Key: EventModel.Instance] = [:]
@@ -122,8 +125,9 @@ final class SimulatedClients {
     // MARK: Definitions
 
     private func deploy() {
-        let resources =
-            SimulatedModels.allCases.map(\.resource) + (self.hasStartTimer ? [SimulatedModels.punctual] : [])
+        let times = self.world.options.timerOccurrences - (self.world.options.has(.lastOccurrenceDropped) ? 1 : 0)
+        let timed: [DeploymentResource] = times > 0 ? [SimulatedModels.punctual(times: times)] : []
+        let resources = SimulatedModels.allCases.map(\.resource) + timed
         self.insist(.deploy(resources: resources, tenantID: defaultTenantID), key: "deploy", patience: 1_000) {
             [unowned self] outcome in
             guard case .answered(let answer) = outcome, let deployment = answer.deployment,
@@ -361,8 +365,11 @@ final class SimulatedClients {
     /// Every group has the same definitions, and neither a request nor a timer has made an instance in two of them.
     private func checkGroups() {
         let starts = self.world.instanceCheckers.map(\.events.timerStarts)
-        if self.hasStartTimer, starts.reduce(0, +) != 1 {
-            self.world.violation("a start timer fires once: in the groups it does so \(starts) times")
+        let occurrences = self.world.options.timerOccurrences
+        if occurrences > 0, starts.reduce(0, +) != occurrences {
+            self.world.violation(
+                "a start timer fires once per occurrence: for \(occurrences) it does so \(starts) times in the groups"
+            )
         }
         guard self.world.options.instanceGroups > 1 else { return }
         self.world.slots.checkAtTheEnd()

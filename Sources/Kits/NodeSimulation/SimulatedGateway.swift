@@ -106,13 +106,19 @@ final class SimulatedGateway {
     }
 
     private func router(of host: SimulatedHost) -> GroupRouter {
-        self.routers[host.id] ?? GroupRouter(groups: self.world.instanceCheckers.map(\.group))
+        if let known = self.routers[host.id] { return known }
+        // A node that joins is told how many groups there are.
+        let counts = self.world.slots.counts
+        var router = GroupRouter(groups: GroupCounts.groups(counts.founded))
+        router.follow(counts)
+        return router
     }
 
-    /// A node learns what group 0 knows of slots and drained groups.
-    func follow(_ slots: SlotTable, drained: Set<GroupID>, at host: SimulatedHost) {
+    /// A node learns what group 0 knows of groups and slots.
+    func follow(_ survey: PlacementSurvey, at host: SimulatedHost) {
         var router = self.router(of: host)
-        router.follow(slots, drained: drained)
+        router.follow(survey.table.counts)
+        router.follow(survey.slots, drained: survey.table.drainedGroups)
         self.routers[host.id] = router
     }
 

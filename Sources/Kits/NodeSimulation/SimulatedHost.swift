@@ -79,7 +79,8 @@ final class SimulatedHost {
         self.id = id
         self.founders = founders
         self.options = options
-        self.image = FormattedDisks.image(of: id, founders: founders, groups: options.groupNumbers)
+        let groups = options.groupNumbers(through: options.foundedGroups)
+        self.image = FormattedDisks.image(of: id, founders: founders, groups: groups)
         self.disk = SimulatedDisk(self.image)
     }
 
@@ -128,6 +129,16 @@ final class SimulatedHost {
                 time: self.localTime(now)
             )
         }
+    }
+
+    /// Opens a group that was added to the cluster. Its founders begin its log; all others wait for a snapshot.
+    func add(_ number: GroupID, founders: [NodeID], seed: UInt64, now: Int) throws {
+        guard let log = self.log else { return }
+        let founding = Founding.snapshot(Membership(configuration: ClusterConfiguration(voters: founders)))
+        let snapshot = founders.contains(self.id) ? founding : SnapshotMetadata()
+        try log.createGroup(number, incarnation: IncarnationID(1), snapshot: snapshot)
+        let group = try HostedGroup(number, host: self, log: log, seed: seed, time: self.localTime(now))
+        self.groups.append(group)
     }
 
     /// Ends the process and cuts the disk's power: what was not synced may be gone.
@@ -312,6 +323,8 @@ final class SimulatedHost {
         for path in self.image.paths where path.hasSuffix(StateFile.name) && path.hasPrefix("state/") && changed.isEmpty
         {
             guard let group = path.split(separator: "/").dropFirst().first.flatMap({ UInt32($0) }) else { continue }
+            // The state of an added group may be half made.
+            guard Int(group) <= self.options.foundedGroups else { continue }
             let options = DatabaseOptions(access: .readWrite, autocheckpointPages: 0, vfs: disk.name)
             let database = try Database(path: path, options: options)
             let jobs = try database.int64("SELECT count(*) FROM job") ?? 0

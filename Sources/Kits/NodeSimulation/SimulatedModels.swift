@@ -36,12 +36,12 @@ enum SimulatedModels: String, CaseIterable {
 
     static let punctualID = "punctual"
 
-    /// A process that a timer starts once.
-    static var punctual: DeploymentResource {
+    /// A process that a timer starts so many times.
+    static func punctual(times: Int) -> DeploymentResource {
         let text = """
             <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t">\
             <process id="\(punctualID)" isExecutable="true"><startEvent id="s"><timerEventDefinition>\
-            <timeCycle>R1/PT1S</timeCycle></timerEventDefinition></startEvent></process></definitions>
+            <timeCycle>R\(times)/PT1S</timeCycle></timerEventDefinition></startEvent></process></definitions>
             """
         return DeploymentResource(name: "punctual.bpmn", content: Array(text.utf8))
     }

@@ -95,7 +95,7 @@ final class SimulatedOperator {
     /// And of three, one that is lost and one whose state is damaged leave no majority.
     private var isSettled: Bool {
         if self.world.isAnyDamaged || !self.world.placement.isCarriedOut { return false }
-        for group in self.world.groupNumbers {
+        for group in self.world.presentGroups {
             guard let leader = self.world.leaderHost(group)?.group(group), !leader.replica.configuration.isJoint else {
                 return false
             }

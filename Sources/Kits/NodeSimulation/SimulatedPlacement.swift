@@ -24,7 +24,7 @@ final class SimulatedPlacement {
     var isCarriedOut: Bool {
         guard self.isInUse else { return true }
         guard let wanted = self.wanted else { return false }
-        return self.world.groupNumbers.dropFirst().allSatisfy { self.seen[$0]?.members.consists(of: wanted) ?? false }
+        return self.world.presentGroups.dropFirst().allSatisfy { self.seen[$0]?.members.consists(of: wanted) ?? false }
     }
 
     func begin() {

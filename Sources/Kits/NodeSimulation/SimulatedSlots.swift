@@ -22,6 +22,7 @@ final class SimulatedSlots {
     private static let patience = 3_000
 
     private unowned let world: NodeWorld
+    /// With those that will be added.
     private let groups: [GroupID]
     /// What each group knows, group 0 included.
     private var known: [GroupID: SlotTable] = [:]
@@ -35,10 +36,13 @@ final class SimulatedSlots {
         self.world = world
         self.groups = world.instanceCheckers.map(\.group)
         let founders = world.hosts.prefix(world.options.founders).map(\.id)
-        self.table = PlacementTable(voters: Array(repeating: founders, count: self.groups.count))
+        self.table = PlacementTable(voters: Array(repeating: founders, count: world.options.foundedGroups))
     }
 
-    private func slots(of group: GroupID) -> SlotTable { self.known[group] ?? SlotTable(founded: self.groups.count) }
+    /// As group 0 has them.
+    var counts: GroupCounts { self.table.counts }
+
+    private func slots(of group: GroupID) -> SlotTable { self.known[group] ?? SlotTable(founded: self.counts.founded) }
 
     /// The group that serves a correlation key, as group 0 knows.
     func owner(of key: String) -> GroupID {
@@ -50,7 +54,11 @@ final class SimulatedSlots {
         for number in self.world.groupNumbers {
             self.world.checkers[number]?.onEvent { [unowned self] in self.note($0, in: number) }
             self.world.checkers[number]?.findReceipts { [unowned self] id in
-                self.groups.filter { $0 != number }.compactMap { self.world.checkers[$0]?.events.receipts[id] }.first
+                let others = self.groups.filter { $0 != number }
+                let receipts = others.compactMap { self.world.checkers[$0]?.events.receipts[id] }
+                // Whoever holds none of its jobs any more gets others, from the added group that has its key by then.
+                let isAdded = Int(number.rawValue) > self.world.options.foundedGroups
+                return receipts.first { !isAdded || $0.activations == nil }
             }
         }
         // A server that is alone keeps the slots of its first start.
@@ -74,7 +82,8 @@ final class SimulatedSlots {
                     members: replica.configuration
                 )
             }
-            let report = NodeReport(version: self.table.version, visibleGroups: self.groups.count, led: led)
+            let visible = self.world.growth.visibleGroups(at: host) ?? self.counts.founded
+            let report = NodeReport(version: self.table.version, visibleGroups: visible, led: led)
             directory.note(report, from: host.id, now: NodeWorld.epoch + Int64(self.world.now))
         }
         let members = self.world.hosts.filter { !$0.isGone }.map(\.id)
@@ -92,11 +101,15 @@ final class SimulatedSlots {
         // A node whose replica of group 0 is behind goes on routing by what it knew.
         let newest = self.world.checkers[EngineGroups.cluster]?.highestApplied
         for host in self.world.hosts where host.group(EngineGroups.cluster)?.replica.appliedIndex == newest {
-            self.world.gateway.follow(survey.slots, drained: survey.table.drainedGroups, at: host)
+            self.world.gateway.follow(survey, at: host)
+            self.world.growth.follow(survey.table, at: host)
         }
+        self.world.growth.useAddedGroups(survey)
         guard let leader = self.world.newestLeader(of: EngineGroups.cluster), leader.replica.isReady else { return }
         let host = leader.host
-        if let next = self.afterOperator(survey) ?? survey.afterNextSlotMove() { self.store(next, at: host) }
+        if let next = self.world.growth.nextTable(survey) ?? self.afterOperator(survey) ?? survey.afterNextSlotMove() {
+            self.store(next, at: host)
+        }
         if let move = survey.slotMoveUnderWay { self.ask(.moveSlots(move), as: .move, at: host) {} }
         for group in survey.retiringGroups {
             self.ask(.retireGroup(group), as: .retirement(group), at: host) { [unowned self] in
@@ -109,7 +122,10 @@ final class SimulatedSlots {
     /// The table as the operator wants it; nil if it may stay.
     private func afterOperator(_ survey: PlacementSurvey) -> PlacementTable? {
         var next = survey.table
-        if let drain = self.drain, drain.time <= self.world.now, next.drainedGroups.insert(drain.group).inserted {
+        let serving = GroupCounts.groups(next.counts.serving)
+        if let drain = self.drain, drain.time <= self.world.now, serving.contains(drain.group),
+            next.drainedGroups.insert(drain.group).inserted
+        {
             return next
         }
         guard survey.slotMoveUnderWay == nil, self.world.chance(300) else { return nil }
@@ -117,7 +133,7 @@ final class SimulatedSlots {
         let slot = Slot(of: self.world.messages.someKey(), tenantID: defaultTenantID)
         var run = survey.slots.run(of: slot)
         run.slots = ((slot.number - 2_000)..<(slot.number + 2_000)).clamped(to: run.slots)
-        let targets = self.groups.filter { $0 != run.group && !next.drainedGroups.contains($0) }
+        let targets = serving.filter { $0 != run.group && !next.drainedGroups.contains($0) }
         guard !targets.isEmpty else { return nil }
         next.slotMove = SlotMove(run, to: targets[self.world.random.next(below: targets.count)])
         return next
@@ -193,7 +209,7 @@ final class SimulatedSlots {
     var restlessness: String {
         let survey = self.survey
         return "\(survey.slotsToMove) slots to move, under way \(String(describing: survey.slotMoveUnderWay)), "
-            + "drained \(self.table.drainedGroups.sorted()), retired \(self.retired.sorted())"
+            + "\(self.counts), drained \(self.table.drainedGroups.sorted()), retired \(self.retired.sorted())"
     }
 
     /// Every slot is served by exactly the group that group 0 names.

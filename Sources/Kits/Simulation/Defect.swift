@@ -59,6 +59,11 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
     case voidsWithoutMajority = "voids-without-majority"
     case checkVotesCountedTwice = "check-votes-counted-twice"
     case pageSumsSkipped = "page-sums-skipped"
+    // In what several groups do together.
+    case addedGroupsNotSearched = "added-groups-not-searched"
+    /// Each group looks for the place of a cursor as if the row were its own.
+    case cursorsOfOneGroup = "cursors-of-one-group"
+    case lastOccurrenceDropped = "last-occurrence-dropped"
 
     /// Those that only a host of whole nodes can make.
     package static let ofWholeNodes: Set<Defect> = [
@@ -66,7 +71,8 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
         .activationsRepeatedBlindly, .awaitedResultsDropped, .givenUpPagesTrusted, .unboundedInstances,
         .deadlinesWaitForDisk, .batchesWithoutEnd, .crashMarksForgottenEarly, .promotionInOneGroup,
         .logCutUnderSnapshot, .leaderDigestIsTruth, .damagedStateServes, .repairedStateNotCompared,
-        .voidsWithoutMajority, .checkVotesCountedTwice, .gapInEventStream, .pageSumsSkipped,
+        .voidsWithoutMajority, .checkVotesCountedTwice, .gapInEventStream, .pageSumsSkipped, .addedGroupsNotSearched,
+        .cursorsOfOneGroup, .lastOccurrenceDropped,
     ]
 
     /// What it switches on in the core; empty for a defect of the host.

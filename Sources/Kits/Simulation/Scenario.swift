@@ -47,6 +47,9 @@ package struct ScenarioOptions: Sendable {
     package var faultyTime: Int?
     /// How many groups keep instances in a world of whole nodes; nil leaves it to the seed.
     package var groups: Int?
+    /// How many of those are added while the world runs. With any number, 0 included, clients search over all groups
+    /// and the start timer repeats.
+    package var addedGroups: Int?
 
     package init() {}
 

@@ -55,6 +55,7 @@ extension ScenarioOptions {
         if let limit = self.faultLimit { arguments += ["--fault-limit", "\(limit)"] }
         if let time = self.faultyTime { arguments += ["--faulty-time", "\(time)"] }
         if let groups = self.groups { arguments += ["--groups", "\(groups)"] }
+        if let added = self.addedGroups { arguments += ["--added-groups", "\(added)"] }
         return arguments
     }
 }

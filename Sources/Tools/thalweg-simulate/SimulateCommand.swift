@@ -31,6 +31,8 @@ struct SimulateCommand: ParsableCommand {
     var faultyTime: Int?
     @Option(help: "Groups of instances in the scenario 'node', 1 to 8; a timer then starts an instance, too.")
     var groups: Int?
+    @Option(help: "How many of --groups are added while the world runs; even with 0, clients search over all groups.")
+    var addedGroups: Int?
     @Option(help: "Runs at a time.")
     var jobs = 1
     @Flag(help: "Make failing runs smaller where that is cheap.")
@@ -54,6 +56,9 @@ struct SimulateCommand: ParsableCommand {
         if let groups = self.groups, !(1...8).contains(groups) {
             throw ValidationError("Expected --groups from 1 to 8, but got \(groups).")
         }
+        if let added = self.addedGroups, !(0..<(self.groups ?? 0)).contains(added) {
+            throw ValidationError("Expected --added-groups from 0 to one less than --groups, but got \(added).")
+        }
         _ = try self.options()
     }
 
@@ -69,6 +74,7 @@ struct SimulateCommand: ParsableCommand {
         options.faultLimit = self.faultLimit
         options.faultyTime = self.faultyTime
         options.groups = self.groups
+        options.addedGroups = self.addedGroups
         return options
     }
 

@@ -67,6 +67,20 @@ import Testing
         #expect(NodeScenario().run(seed: 46, options: options).violations == [])
     }
 
+    @Test(arguments: [(2, 1), (4, 2)])
+    func `groups are added under faults, and searches find what all groups have`(groups: Int, added: Int) {
+        var options = ScenarioOptions()
+        (options.groups, options.addedGroups, options.faultyTime) = (groups, added, 3_000)
+
+        let report = NodeScenario().run(seed: 2, options: options)
+
+        #expect(report.violations == [])
+        // Of two groups the added one is drained, perhaps before it has had an instance.
+        for kind in ["groups-added", "group-retired", "search"] + (added > 1 ? ["found-in-added-group"] : []) {
+            #expect(report.faults[FaultKind(kind)] ?? 0 > 0, "\(kind)")
+        }
+    }
+
     /// Seeds in which nodes watch each other. At the end one of them crashes, which must be told, as must its return.
     static let withAlarms: [UInt64] = [32, 36, 59, 61]
 
@@ -115,6 +129,7 @@ import Testing
         (.leaderDigestIsTruth, 35), (.damagedStateServes, 35), (.repairedStateNotCompared, 51),
         (.voidsWithoutMajority, 91), (.checkVotesCountedTwice, 35),
         (.pageSumsSkipped, 83), (.gapInEventStream, 40),
+        (.addedGroupsNotSearched, 2), (.cursorsOfOneGroup, 2), (.lastOccurrenceDropped, 2),
     ]
 
     @Test(arguments: Self.planted) func `a planted mistake is caught`(defect: Defect, seed: UInt64) {
