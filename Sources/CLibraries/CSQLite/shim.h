@@ -32,10 +32,12 @@ static inline int csqlite_bind_blob_borrowed(
     return sqlite3_bind_blob64(statement, index, bytes, count, SQLITE_STATIC);
 }
 
-/* Without statistics SQLite needs no lock for each allocation. Only before its first use, else it is refused. */
+/* Without statistics SQLite needs no lock for each allocation. Caches get their pages one by one: otherwise each
+   connection that reads anything takes twenty. Only before SQLite's first use, else it is refused. */
 static inline int csqlite_configure(void)
 {
-    return sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    int code = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    return code != SQLITE_OK ? code : sqlite3_config(SQLITE_CONFIG_PAGECACHE, (void *)0, 0, 0);
 }
 
 /* A file of a file system interface written in Swift: what SQLite needs, and the object behind it. */

@@ -31,6 +31,8 @@ package struct SharedAlarms: Sendable {
 package struct HealthMonitor: Sendable {
     /// Milliseconds between two calls of `tick`.
     package static let tickInterval: Int64 = 100
+    /// The same with many groups, each of which every tick looks at: just often enough for the heartbeats.
+    package static let slowTickInterval = heartbeatInterval
     private static let heartbeatInterval: Int64 = 200
     /// What a tick comes later than this is a pause of this node.
     private static let longestTick: Int64 = 300

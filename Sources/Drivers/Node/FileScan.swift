@@ -87,7 +87,7 @@ final class FileScan: Sendable {
         for (group, source) in all {
             try scan(group, source)
             // To open the files of a small group costs more than to read them.
-            if all.count > NodeGroups.few, !signal.rest(seconds: 0.5) { throw Stopped() }
+            if NodeGroups.areMany(all.count), !signal.rest(seconds: 0.5) { throw Stopped() }
         }
         try scanLog()
         let seconds = (ContinuousClock.now - started) / .seconds(1)

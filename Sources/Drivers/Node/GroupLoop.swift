@@ -84,6 +84,7 @@ final class GroupLoop: @unchecked Sendable {
     private var given = 0
     /// How far the state was saved when it last gave its caches back.
     private var releasedAt: LogIndex?
+    private var unloading = UnloadPace()
     private var historyMark = HistoryMark()
 
     private var replica: Replica { host.replica }
@@ -117,6 +118,8 @@ final class GroupLoop: @unchecked Sendable {
         let quarantines = try replica.quarantines
         runner.view.withLock { $0.quarantines = quarantines }
         publish()
+        // The next group that is opened uses the same memory.
+        if connections.placement.hasManyGroups { files.state.unload() }
     }
 
     /// Saves what can be, once no thread steps the group any more.
@@ -203,11 +206,17 @@ final class GroupLoop: @unchecked Sendable {
         replica.stretchSaves(by: pace.saveStretch)
         publish()
         tellHistory()
-        let saved = files.state.position.appliedIndex
-        if replica.isAsleep, saved != releasedAt, files.state.releaseMemory() { releasedAt = saved }
+        if replica.isAsleep { releaseMemory() }
         guard !mailbox.hasNews else { return .goesOn }
         let time = hasEnded ? min(host.wakeTime, nextGiving) : host.wakeTime
         return .rests(until: time, expectsCommand: ended.hasCommand && replica.isAlone)
+    }
+
+    private func releaseMemory() {
+        let (saved, now) = (files.state.position.appliedIndex, clock.now)
+        if saved != releasedAt, files.state.releaseMemory() { releasedAt = saved }
+        guard connections.placement.hasManyGroups, unloading.isDue(saved: saved, now: now) else { return }
+        if files.state.unload() { unloading.noteUnloaded(saved: saved, now: now) }
     }
 
     /// The history looks at a group only when there may be something for it.
@@ -481,7 +490,7 @@ final class GroupLoop: @unchecked Sendable {
     private func publishPlacement() {
         guard replica.appliedIndex != placementIndex, !replica.hasOpenBatch, replica.damage == nil else { return }
         // Reading the links to many groups takes a while, and each of them answers a deployment.
-        guard connections.placement.visibleCount <= NodeGroups.few || clock.now >= nextPlacement else { return }
+        guard !connections.placement.hasManyGroups || clock.now >= nextPlacement else { return }
         (placementIndex, nextPlacement) = (replica.appliedIndex, clock.now + 250)
         do {
             // First, so that no table is seen with slots that are older than it.

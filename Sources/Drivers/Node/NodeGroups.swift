@@ -43,8 +43,9 @@ struct NodeGroups: Sendable {
     /// All that a replica runs of, also one that is still coming or about to go.
     var hosted: [GroupRunner] { possible[...threads.highestGroup].filter(\.isHosted) }
     /// With more groups than this, what each does by itself has to be rationed.
-    static let few = 32
-    var areMany: Bool { placement.visibleCount > Self.few }
+    private static let few = 32
+    static func areMany(_ count: Int) -> Bool { count > few }
+    var areMany: Bool { placement.hasManyGroups }
 
     /// All that somebody may wait for.
     var inUse: [GroupRunner] {

@@ -167,7 +167,8 @@ struct NodeParts: Sendable {
     ) throws {
         guard let ended = source.history else { preconditionFailure("this group has a history") }
         let live = source.folder.file(of: source.generation)
-        let isFrugal = base.groups.areMany
+        // An added group is opened before it is counted.
+        let isFrugal = base.groups.areMany || NodeGroups.areMany(Int(runner.group.rawValue))
         let pool = ReaderPool(live: live, history: ended, timeLimit: .seconds(10), keepsPartitions: !isFrugal)
         let history = HistoryRunner(
             runner,

@@ -207,6 +207,10 @@ package final class Database {
 
     // MARK: Limits
 
+    /// Gives back the memory of the parsed schema. The next statement that needs it reads it again, and those that are
+    /// prepared compile themselves anew. Files, locks and settings stay. Not while a statement runs.
+    package func unloadSchema() throws { try self.execute("PRAGMA writable_schema=RESET") }
+
     /// Lets other threads end what runs on this connection.
     package var interrupter: Interrupter { Interrupter(self.connection) }
 

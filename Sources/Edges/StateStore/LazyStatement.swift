@@ -18,4 +18,7 @@ final class LazyStatement {
         statement = made
         return made
     }
+
+    /// Gives back its memory until it is needed again.
+    func unload() { statement = nil }
 }

@@ -43,6 +43,8 @@ protocol AnyRecordTable: AnyObject {
     func forget(rowID: Int64?)
     /// Rows were changed in SQLite without passing here.
     func forgetAll()
+    /// Gives back its compiled statements until they are needed again. Not while it is being saved.
+    func unloadStatements()
 }
 
 /// The rows of one kind of record: those that differ from SQLite's are in memory, in a layer over SQLite's; while they
@@ -59,7 +61,9 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     let mark: UInt128
     let sql: RecordSQL
     let byKey: LazyStatement
-    let writer: RecordWriter<Element>
+    private let writingDatabase: Database
+    /// Made by the first save that has rows of this table.
+    private var writer: RecordWriter<Element>?
     let ownerIndex = Element.table.ownerIndex
     @exclusivity(unchecked) var scans: [ScanShape: Statement] = [:]
 
@@ -122,11 +126,13 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         precondition(columns.count <= 64, "Expected at most 64 columns of \(Element.table.name)")
         self.sql = RecordSQL(Element.table, columns)
         self.byKey = LazyStatement(database) { [sql] in sql.byKey }
-        self.writer = RecordWriter(writer, sql)
+        self.writingDatabase = writer
         self.hasUniqueIndex = Element.table.indexes.contains(where: \.isUnique)
-        self.before = RowLook(columns: columns.count)
-        self.after = RowLook(columns: columns.count)
-        self.scanned = RowLook(columns: columns.count)
+        // They share their memory until they are used.
+        let look = RowLook(columns: columns.count)
+        self.before = look
+        self.after = look
+        self.scanned = look
         self.highestStored = try database.int64(sql.highestKey(hasRowID: layout.hasRowID))
         // What cannot be read is found by whoever needs it.
         if !layout.hasRowID { self.storedIDs = (try? readStoredIDs()) ?? nil }
@@ -305,7 +311,16 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         for position in indexes.indices { indexes[position].freeze() }
         let rows = layer.take()
         frozen = rows
-        return { [writer] in try writer.store(rows) }
+        let writer = self.writer ?? RecordWriter<Element>(writingDatabase, sql)
+        self.writer = writer
+        return { try writer.store(rows) }
+    }
+
+    func unloadStatements() {
+        writer = nil
+        byKey.unload()
+        scans = [:]
+        following = nil
     }
 
     @_specialize(where Element == ElementInstanceRecord)

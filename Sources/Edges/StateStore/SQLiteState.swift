@@ -191,6 +191,19 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         return true
     }
 
+    /// Gives back what SQLite has parsed and compiled as well, for an idle group among many. Whoever needs it next has
+    /// it made again. Nothing is written or closed.
+    ///
+    /// - Returns: like `releaseMemory`.
+    @discardableResult
+    package func unload() -> Bool {
+        guard releaseMemory() else { return false }
+        for table in tables { table.unloadStatements() }
+        writer.unloadStatements()
+        for connection in [database, reader] { try? connection.unloadSchema() }
+        return true
+    }
+
     deinit {
         begun?.saving.abandon()
         checkpointing?.abandon()

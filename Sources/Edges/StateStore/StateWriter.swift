@@ -25,15 +25,20 @@ final class StateWriter {
     let database: Database
     let tracker: ContentTracker
     private let statements: PositionStatements
-    let finished: Statement
-    let archive: ArchiveStatements
+    let finished: LazyStatement
+    private var archive: ArchiveStatements?
 
     init(_ database: Database) throws {
         self.database = database
         self.tracker = try database.trackContent(of: Schema.trackedTables)
         self.statements = try PositionStatements(database)
-        self.finished = try database.prepare(Self.noteFinished)
-        self.archive = try ArchiveStatements(database)
+        self.finished = LazyStatement(database) { StateWriter.noteFinished }
+    }
+
+    /// Gives back the large statements until they are needed again.
+    func unloadStatements() {
+        finished.unload()
+        archive = nil
     }
 
     /// All or nothing.
@@ -68,7 +73,7 @@ final class StateWriter {
 
     /// Notes which instances may move to the history once this one has ended.
     private func note(ended key: Key) throws {
-        var parameters = ParameterWriter(finished)
+        var parameters = ParameterWriter(try finished.prepared())
         try parameters.write(key)
         try parameters.run()
     }
@@ -87,6 +92,8 @@ final class StateWriter {
 
     /// Deletes all rows of instances that are safe in the history.
     private func remove(instances keys: [Key]) throws {
+        let archive = try self.archive ?? ArchiveStatements(database)
+        self.archive = archive
         // Each node archives in its own time: for the digest the rows are still there.
         tracker.isMovingOut = true
         defer { tracker.isMovingOut = false }

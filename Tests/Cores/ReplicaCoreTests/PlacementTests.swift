@@ -277,6 +277,23 @@ private struct PlacedCluster {
         #expect(cluster.survey.afterOpening()?.counts.serving == 4)
     }
 
+    @Test func `added groups become visible together, up to the first without a leader`() {
+        var cluster = PlacedCluster(nodes: 3, founders: 3, groups: 8)
+        var counts = GroupCounts(founded: 2)
+        counts.total = 8
+        cluster.survey.table.counts = counts
+        #expect(cluster.survey.afterOpeningSeveral()?.counts.visible == 8)
+
+        let led = ([3, 4, 5, 7] as [GroupID]).map { GroupReport($0, term: 1, index: 9, members: cluster.actual[0]) }
+        cluster.survey.directory = GroupDirectory()
+        cluster.survey.directory.note(NodeReport(version: 1, visibleGroups: 2, led: led), from: NodeID(1), now: 0)
+
+        #expect(cluster.survey.afterOpeningSeveral()?.counts.visible == 5)
+        #expect(cluster.survey.afterOpeningSeveral()?.counts.serving == 2)
+        cluster.survey.table.counts.visible = 4
+        #expect(cluster.survey.afterOpeningSeveral() == nil)
+    }
+
     @Test func `a deposed leader's report does not replace its successor's`() {
         var directory = GroupDirectory()
         for (node, term) in [(2, 5), (1, 4)] as [(UInt64, Term)] {

@@ -25,6 +25,18 @@ import Testing
             }
         }
     }
+
+    @Test(arguments: [201, 202] as [UInt64])
+    func `a state that unloads after every transaction does what the model does`(seed: UInt64) throws {
+        try withFolder { folder in
+            var world = World(state: try SQLiteState(folder: folder), seed: seed)
+            for _ in 0..<24 {
+                try world.run(transactions: 1)
+                #expect(world.state.unload())
+            }
+            try world.compare()
+        }
+    }
 }
 
 private struct World {

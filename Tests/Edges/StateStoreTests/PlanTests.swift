@@ -11,9 +11,10 @@ import Testing
 
     @Test func `no statement looks through a table or sorts`() throws {
         let state = try SQLiteState.inMemory()
-        let archive = state.writer.archive
+        let archive = try ArchiveStatements(state.database)
+        let noteFinished = try state.writer.finished.prepared()
         let statements =
-            archive.removals + archive.leftovers + [state.finished, archive.hasLeftovers, state.writer.finished]
+            archive.removals + archive.leftovers + [state.finished, archive.hasLeftovers, noteFinished]
         #expect(statements.count > 10)
 
         for statement in statements {

@@ -1,5 +1,6 @@
 import Foundation
 import Identifiers
+import Records
 import SQLite
 import Testing
 
@@ -330,6 +331,27 @@ import Testing
             }
             let variables = try left.variables(scope: Sample.key(1), processInstance: Sample.key(1))
             #expect(variables.count == Int(applied))
+        }
+    }
+
+    @Test func `a state unloads its statements and keeps its settings, but not while it is being saved`() throws {
+        try withFolder { folder in
+            let state = try SQLiteState(folder: folder)
+            let names = ["cache_size", "synchronous", "cache_spill", "writable_schema", "journal_size_limit"]
+            let settings = try names.map { try state.database.int64("PRAGMA \($0)") }
+            try state.begin()
+            try state.insert(Sample.job(1))
+            try state.beginSaving(Sample.position(1))
+            #expect(!state.unload())
+            try state.endSaving()
+            #expect(try state.rows(JobRecord.self).scan(limit: 9).count == 1)
+            #expect(!state.table(JobRecord.self).scans.isEmpty)
+
+            #expect(state.unload())
+
+            #expect(state.table(JobRecord.self).scans.isEmpty)
+            let kept = try names.map { try state.database.int64("PRAGMA \($0)") }
+            #expect(kept == settings)
         }
     }
 

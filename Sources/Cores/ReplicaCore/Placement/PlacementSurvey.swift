@@ -180,6 +180,16 @@ package struct PlacementSurvey: Sendable {
         return next == table ? nil : next
     }
 
+    /// The table with all added groups visible that have leaders, up to the first without one; nil unless they are
+    /// several. Group 0 refuses it if one of them lacks definitions, and `afterOpening` is the next to try.
+    package func afterOpeningSeveral() -> PlacementTable? {
+        let ready = table.groups.dropFirst(table.counts.visible).prefix { directory.leader(of: $0) != nil }
+        guard ready.count > 1 else { return nil }
+        var next = table
+        next.counts.visible += ready.count
+        return next
+    }
+
     /// Members whose searches might miss an instance in the newest groups, which therefore get none yet.
     private var uninformed: [NodeID] {
         members.filter { directory.report(of: $0)?.visibleGroups ?? 0 < table.counts.visible }

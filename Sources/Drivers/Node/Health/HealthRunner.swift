@@ -97,9 +97,13 @@ final class HealthRunner: Sendable {
         }
     }
 
+    private var tickInterval: Int64 {
+        base.groups.areMany ? HealthMonitor.slowTickInterval : HealthMonitor.tickInterval
+    }
+
     private func run(_ sensors: HealthSensors) {
         var logged: [String: Severity] = [:]
-        while signal.rest(seconds: Double(HealthMonitor.tickInterval) / 1_000) {
+        while signal.rest(seconds: Double(tickInterval) / 1_000) {
             let links = sensors.links()
             var facts = sensors.facts
             facts.links = links

@@ -40,6 +40,9 @@ final class KnownPlacement: Sendable {
     /// False for a cluster with one group of instances, which is on every member.
     var isInUse: Bool { visibleCount > 1 || table != nil }
 
+    /// Whether what each group does by itself has to be rationed.
+    var hasManyGroups: Bool { NodeGroups.areMany(visibleCount) }
+
     /// Whether idle groups of instances sleep.
     var letsGroupsSleep: Bool { visibleCount > 1 }
 

@@ -82,7 +82,9 @@ actor PlacementWatch {
         let survey = groups.survey
         if groups.cluster.view.withLock({ $0.isReady }) {
             let tables =
-                survey.map { [$0.afterOpening(), $0.afterNextMove(), $0.afterNextSlotMove()] }
+                survey.map {
+                    [$0.afterOpeningSeveral(), $0.afterOpening(), $0.afterNextMove(), $0.afterNextSlotMove()]
+                }
                 ?? [groups.presentPlacement]
             begin(.table) { [base] in await Self.store(firstOf: tables.compactMap { $0 }, after: survey?.table, base) }
             if let survey { seeToSlots(survey) }

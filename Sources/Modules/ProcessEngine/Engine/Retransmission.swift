@@ -19,11 +19,14 @@ final class Retransmission {
     private var ends: [GroupID: Int64] = [:]
     /// The last group that a wave has reached; nil when it has reached all.
     private var reached: GroupID?
+    /// How many transfers that wave brings to each group at most.
+    private var waveLimit = 0
 
     /// The oldest transfers to the next groups that lack some, at most `limit` to each. Many groups get theirs in a
     /// wave that goes on as they acknowledge: a thousand that woke at once would miss their heartbeats.
     func wave(from source: GroupID, limit: Int, in state: any GroupState) throws -> [Sending] {
         let isUnderWay = reached != nil
+        waveLimit = limit
         let found = try advance(by: Self.waveWidth, from: source, limit: limit, in: state)
         return found.isEmpty && isUnderWay ? try wave(from: source, limit: limit, in: state) : found
     }
@@ -31,7 +34,7 @@ final class Retransmission {
     /// What is to be sent now that a group has acknowledged something; mostly nothing.
     func continueWave(after target: GroupID, from source: GroupID, in state: any GroupState) throws -> [Sending] {
         guard reached != nil, try state.outbox(targetGroup: target, limit: 1).isEmpty else { return [] }
-        return try advance(by: 1, from: source, limit: 16, in: state)
+        return try advance(by: 1, from: source, limit: waveLimit, in: state)
     }
 
     private func advance(by count: Int, from source: GroupID, limit: Int, in state: any GroupState) throws -> [Sending]
