@@ -24,6 +24,9 @@ extension SQLiteState {
     @_specialize(where Element == LoopRecord)
     @_specialize(where Element == LoopItemsRecord)
     @_specialize(where Element == LoopInstanceRecord)
+    @_specialize(where Element == MessageRecord)
+    @_specialize(where Element == SubscriptionRecord)
+    @_specialize(where Element == OutboxRecord)
     package func insert<Element: Record>(_ row: Element) throws { try table(Element.self).insert(row) }
 
     @_specialize(where Element == ElementInstanceRecord)
@@ -50,6 +53,9 @@ extension SQLiteState {
     @_specialize(where Element == LoopRecord)
     @_specialize(where Element == LoopItemsRecord)
     @_specialize(where Element == LoopInstanceRecord)
+    @_specialize(where Element == MessageRecord)
+    @_specialize(where Element == SubscriptionRecord)
+    @_specialize(where Element == OutboxRecord)
     package func remove<Element: Record>(_ type: Element.Type, _ id: Element.ID) throws {
         try table(Element.self).remove(id)
     }
@@ -62,6 +68,9 @@ extension SQLiteState {
     @_specialize(where Element == LoopRecord)
     @_specialize(where Element == LoopItemsRecord)
     @_specialize(where Element == LoopInstanceRecord)
+    @_specialize(where Element == MessageRecord)
+    @_specialize(where Element == SubscriptionRecord)
+    @_specialize(where Element == OutboxRecord)
     package func scan<Element: Record>(_ scan: Scan<Element>) throws -> [Element] {
         try table(Element.self).scan(scan)
     }
