@@ -76,6 +76,18 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         #expect(view.lines(width: 80, style: .plain)[1] == line)
     }
 
+    @Test func `a move is shown while it goes on, and leaves the cluster healthy`() throws {
+        var view = try view([(1, "voter", true, 0), (2, "voter", true, 0), (3, "voter", true, 0)])
+        let plain = view.lines(width: 80, style: .plain)
+
+        view.placement = try JSONText.parse(Array(#"{"isSettled":true}"#.utf8))
+        #expect(view.lines(width: 80, style: .plain) == plain)
+        view.placement = try JSONText.parse(Array(#"{"isSettled":false,"moves":[{"group":2,"state":"moving"}]}"#.utf8))
+
+        #expect(view.lines(width: 80, style: .plain)[1] == "  placement: moving group 2; 1 move to go")
+        #expect(view.verdict == .healthy && view.document.member("placement") == view.placement)
+    }
+
     @Test func `a node that lags says so, and the cluster is not quite well`() throws {
         let status = statusBody(lag: #""node 2 is behind by 1204 entries""#)
         let view = try view([(1, "voter", true, 0), (2, "voter", true, nil), (3, "voter", true, nil)], status: status)

@@ -101,6 +101,79 @@ private func publication(_ name: String, _ key: String, id: String? = nil, value
     )
 }
 
+/// What may go wrong while the slot of `c` moves. At the founding it is in group 2.
+@Suite struct TroubledSlotMoveTests {
+    /// The slot goes to and fro, and each move gets one transfer further before it is interrupted.
+    @Test(arguments: [false, true])
+    func `a move ends though either group restarts at any step, and all transfers are lost`(isTarget: Bool) throws {
+        let groups = try MovingGroups()
+        let cluster = groups.cluster
+        for number in 0..<5 { try groups.ask(publication("go", "c", value: number), key: "p\(number)") }
+        var (steps, isOver) = (0, false)
+        while !isOver {
+            try #require(steps < 100)
+            let (source, target) = steps.isMultiple(of: 2) ? (2, 3) : (3, 2)
+            try groups.beginMove(of: "c", to: target)
+            for _ in 0..<steps where !cluster.underWay.isEmpty {
+                let (command, receiver) = cluster.underWay.removeFirst()
+                try cluster.run(.scheduled(command), in: Int(receiver.rawValue))
+            }
+            isOver = cluster.underWay.isEmpty
+
+            cluster.underWay = []
+            try cluster.groups[isTarget ? target : source].restart(cluster.environment)
+            try cluster.settle()
+
+            let kept = try groups.kept("go", "c")
+            let values = kept.map { $0.variables.entries.first?.value }
+            #expect(values == (0..<5).map { Array("\($0)".utf8) }, "step \(steps)")
+            #expect(kept.allSatisfy { $0.key.group == GroupID(UInt32(target)) }, "step \(steps)")
+            try #require(try groups.owner("c") == target, "step \(steps)")
+            steps += 1
+        }
+        #expect(steps > 6, "copying and clearing take several steps each")
+    }
+
+    @Test func `a message whose acknowledgement is lost while its slot moves is correlated once`() throws {
+        let groups = try MovingGroups()
+        let (first, second) = (try groups.wait(for: "c", in: 1), try groups.wait(for: "c", in: 1))
+        try groups.cluster.settle()
+        try groups.ask(publication("go", "c"), key: "first")
+        try groups.cluster.deliver(except: 2)
+        #expect(try groups.state(of: first)?.state == .completed)
+        #expect(try groups.rows(MessageDeliveryRecord.self).count == 1, "the slot has not heard of it")
+
+        try groups.beginMove(of: "c", to: 3)
+        try groups.cluster.deliver(except: 1)
+        #expect(try groups.owner("c") == 3)
+        try groups.cluster.settle()
+
+        #expect(try groups.state(of: second)?.state == .active)
+        #expect(try groups.kept("go", "c").isEmpty)
+        #expect(try groups.rows(MessageDeliveryRecord.self).isEmpty)
+        try groups.ask(publication("go", "c"), key: "second")
+        try groups.cluster.settle()
+        #expect(try groups.state(of: second)?.state == .completed)
+    }
+
+    @Test func `a subscription and a message meet though both were sent by an old slot table`() throws {
+        let groups = try MovingGroups()
+        func ownerKnownToFirstGroup() throws -> GroupID {
+            let table = try #require(try groups.cluster.groups[1].state.slotTable()).slots
+            return table.run(of: Slot(of: "c", tenantID: defaultTenantID)).group
+        }
+        try groups.finishMove(of: "c", to: 3)
+        #expect(try ownerKnownToFirstGroup() == 2)
+
+        let waiting = try groups.wait(for: "c", in: 1)
+        try groups.ask(publication("go", "c"), key: "go", at: 1)
+        try groups.cluster.settle()
+
+        #expect(try groups.state(of: waiting)?.state == .completed)
+        #expect(try ownerKnownToFirstGroup() == 3)
+    }
+}
+
 /// At the founding the slot of `d` is in group 1, that of `c` in group 2, and that of `a` in group 3.
 @Suite struct SlotTests {
     private let correlation = Command.correlateMessage(.init(name: "go", correlationKey: "c"))

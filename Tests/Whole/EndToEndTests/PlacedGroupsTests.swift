@@ -55,6 +55,31 @@ import Testing
         for node in nodes { try await onOwnThread { try cluster[node].launch() } }
     }
 
+    /// Two operators change the placement at the same time, each through another node. Neither change may be lost.
+    private func changePlacementTwiceAtOnce(_ cluster: TestCluster) async throws {
+        let path = "/thalweg/v1/cluster/placement"
+        async let pause = insist(.post(path + "/pause", #"{"isPaused":true}"#), at: cluster[1])
+        try await insist(.post(path + "/balance", #"{"replaceAfterMilliseconds":600000}"#), at: cluster[2])
+        _ = try await pause
+        _ = try await eventually("both changes", within: Self.patience) {
+            let placement = try await insist(.get(path), at: cluster[3])
+            let delay = placement["replaceAfterMilliseconds"].int64Value
+            return placement["isPaused"].boolValue == true && delay == 600_000 ? true : nil
+        }
+    }
+
+    /// Runs an instance to its end once the server knows that group 0 has no leader.
+    private func finishInstanceWithoutGroupZero(at server: TestServer) async throws {
+        _ = try await eventually("no leader of group 0", within: Self.patience) {
+            let obstacles = try await server.call(.get("/thalweg/v1/cluster/placement"))["obstacles"].arrayValue
+            return obstacles?.first?.stringValue == "group 0 has no leader: no move begins" ? true : nil
+        }
+        let job = try await eventually("a job", within: Self.patience) { try? await server.activate("work").first }
+        #expect(try await server.complete(job.text("jobKey")).isSuccess)
+        let row = try await insist(.get("/v2/process-instances/\(job.text("processInstanceKey"))"), at: server)
+        #expect(row.text("state") == "COMPLETED")
+    }
+
     @Test func `a node serves a group that it has given up, and gets it back though nodes are killed`() async throws {
         try await TestCluster.with(groups: 2, founders: 4) { cluster in
             try await restart([1, 2, 3, 4], cluster)
@@ -88,10 +113,14 @@ import Testing
             try await operate(move + " --no-wait", cluster, node: voters[1])
             try await restart([voters[0], outsider], cluster)
             let after = try await operate(move + " --timeout 30s", cluster, node: voters[1])[0]
+            // The last step: the old node still has its files.
+            try await restart([voters[0], outsider], cluster)
 
             #expect(after == (voters.dropFirst() + [outsider]).sorted())
             #expect(try await create(0..<8, at: cluster[voters[0]]) == keys)
             for node in 1...4 { #expect(try await instances(at: cluster[node]) == keys.sorted(), "node \(node)") }
+            #expect(try await cluster.status(1)["placement"]["groups"].arrayValue?.count == 2)
+            try await changePlacementTwiceAtOnce(cluster)
         }
     }
 
@@ -107,11 +136,15 @@ import Testing
             for node in victims { try await cluster[node].kill() }
             async let search = server.send(Self.search)
             try await insist(.deployment([("second.bpmn", file)]), at: server)
+            let inSecondGroup: Int64 = (2 << 51) + 1
+            async let command = server.send(.post("/v2/process-instances/\(inSecondGroup)/cancellation", "{}"))
             try await insist(.get("/thalweg/v1/ready"), at: server)
             for _ in 1...4 { #expect(try await Int64(server.create("one-task")).map { $0 >> 51 } == 1) }
             try await server.call(.post(Self.search.path + "?consistency=stale", "{}"))
             let refused = try await search
             #expect(refused.status == 503 && refused.text.contains("group 2 cannot be read"), "\(refused)")
+            let cancellation = try await command
+            #expect(cancellation.status == 503, "\(cancellation)")
 
             for node in victims { try await onOwnThread { try cluster[node].launch() } }
             let keys = try await create(0..<8, at: server)
@@ -121,6 +154,7 @@ import Testing
 
             for node in victims + voters[0].filter({ $0 != shared }).prefix(1) { try await cluster[node].kill() }
             try await insist(.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#), at: server)
+            try await finishInstanceWithoutGroupZero(at: server)
             try await insist(.get("/thalweg/v1/ready"), at: server)
         }
     }

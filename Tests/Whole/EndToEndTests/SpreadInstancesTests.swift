@@ -28,6 +28,35 @@ import Testing
         return found
     }
 
+    /// Waits until the topology has one leader of each of three groups, and all replicas of node 3 are dead.
+    private static func untilTopologyShowsLoss(at server: TestServer) async throws {
+        _ = try await eventually("a topology that shows the loss", within: .seconds(30)) {
+            let brokers = try await server.call(.get("/v2/topology"))["brokers"].arrayValue ?? []
+            let replicas = brokers.flatMap { $0["partitions"].arrayValue ?? [] }
+            let led = replicas.filter { $0.text("role") == "leader" && $0.text("health") == "healthy" }
+            let groups: [Int64] = led.compactMap { $0["partitionId"].int64Value }.sorted()
+            let lost = brokers.first { $0["nodeId"].int64Value == 3 }?["partitions"].arrayValue ?? []
+            let dead = lost.count { $0.text("health") == "dead" }
+            return groups == [1, 2, 3] && dead == 3 ? true : nil
+        }
+    }
+
+    /// Whichever group the instance is in, that gets another leader while the client waits.
+    private static func awaitResultOverChangeOfLeader(_ cluster: TestCluster) async throws {
+        let body = #"{"processDefinitionId":"one-task","awaitCompletion":true,"requestTimeout":50000}"#
+        async let awaited = cluster[1].call(.post("/v2/process-instances", body))
+        let job = try await cluster[2].activateOne("work")
+        for node in 1...2 {
+            _ = try await eventually("the lead at node \(node)", within: .seconds(20)) {
+                try await cluster.client(["cluster", "transfer-leader", "--to", "\(node)"], node: 1).isSuccess
+                    ? true : nil
+            }
+        }
+        try await cluster[2].complete(job, variables: #"{"b":"two"}"#)
+        let result = try await awaited
+        #expect(result["variables"].text("b") == "two")
+    }
+
     @Test func `a server with three groups of instances serves them as one, also after a crash`() async throws {
         try await TestServer.with { server in
             try await server.start(["--groups", "3"])
@@ -190,6 +219,7 @@ import Testing
                 let leaders = groups.map { $0["leader"].int64Value ?? 3 }
                 return leaders.count == 4 && !leaders.contains(3) ? true : nil
             }
+            try await Self.untilTopologyShowsLoss(at: cluster[1])
             keys.formUnion(try await Self.create(6, at: cluster[1]))
 
             for node in 1...2 {
@@ -204,6 +234,7 @@ import Testing
                 }
             }
             #expect(done == keys)
+            try await Self.awaitResultOverChangeOfLeader(cluster)
         }
     }
 }

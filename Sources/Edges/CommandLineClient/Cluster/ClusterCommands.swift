@@ -22,7 +22,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             Example:
               thalweg cluster status --server http://10.0.0.1:8080
 
-            With --json one JSON document is printed, with the members url, verdict, findings, status and members.
+            With --json one JSON document is printed, with the members url, verdict, findings, status and members; \
+            with several groups also placement.
             """
     )
 
@@ -34,14 +35,16 @@ struct ClusterStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await common.perform(watch) { session in
-            let view: ClusterView
+            var view: ClusterView
             do {
                 view = try await session.clusterView()
             } catch let failure as ClientFailure {
                 // As with `status`: one code for "not well", whatever the reason.
                 throw ClientFailure(code: .refused, message: failure.message, status: failure.status)
             }
-            try session.show(view.document) {
+            // The verdict does not depend on it.
+            if view.hasSeveralGroups { view.placement = try? await session.placement().document }
+            try session.show(view.document) { [view] in
                 view.lines(width: session.terminal.width, style: session.terminal.style)
             }
             if StatusCommand.isFailure(view.verdict, isStrict: isStrict) {

@@ -66,6 +66,8 @@ struct ClusterView: Equatable, Sendable {
     let status: JSONValue
     let membersDocument: JSONValue
     let members: [Member]
+    /// Where the groups are and where they go; nil if the server was not asked.
+    var placement: JSONValue?
 
     init(address: String, status: JSONValue, members: JSONValue) {
         self.address = address
@@ -168,6 +170,15 @@ struct ClusterView: Equatable, Sendable {
 
     private var groups: [JSONValue] { status.member("groups")?.arrayValue ?? [] }
 
+    /// Whether more than one group keeps instances, so that there is a placement to ask for.
+    var hasSeveralGroups: Bool { groups.count > 2 }
+
+    /// Moves are no finding: they take nothing from the redundancy.
+    private var placementLine: String? {
+        guard let placement = placement.map({ Placement(document: $0) }), !placement.isSettled else { return nil }
+        return "  placement: \(TerminalText.sanitized(placement.progress))"
+    }
+
     /// What the members have in common, and who keeps it from being more; nil where the server does not say. Nothing is
     /// wrong while a cluster is being upgraded.
     private var levelLine: String? {
@@ -189,6 +200,7 @@ struct ClusterView: Equatable, Sendable {
         fields["findings"] = .array(findings.map { .string($0.text) })
         fields["status"] = status
         fields["members"] = membersDocument.member("items") ?? .array([])
+        if let placement { fields["placement"] = placement }
         return fields.value
     }
 
@@ -204,6 +216,7 @@ struct ClusterView: Equatable, Sendable {
         var lines = ["\(word)  cluster \(cluster), seen by node \(status.digits("nodeId")) (\(version))"]
         if let level = levelLine { lines.append(level) }
         lines += siteLines
+        if let placementLine { lines.append(placementLine) }
         lines += findings.map { "  - " + $0.text }
         lines.append("")
         lines += memberLines(width: width, style: style)
