@@ -67,8 +67,9 @@ final class GroupThread: GroupWaker {
         condition.lock()
         news.withLock { change(&$0) }
         hasNews.store(true, ordering: .releasing)
-        condition.signal()
         condition.unlock()
+        // Only now: a thread that is woken while the lock is held goes to sleep on the lock, and must be woken again.
+        condition.signal()
     }
 
     private func run(_ rounds: GroupRounds) {
