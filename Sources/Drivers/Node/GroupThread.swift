@@ -1,4 +1,5 @@
 import Foundation
+import Gateway
 import Glibc
 import Identifiers
 import RaftCore
@@ -19,7 +20,8 @@ final class GroupThread: GroupWaker {
         var isEmpty: Bool { woken.isEmpty && arriving.isEmpty && leaving.isEmpty }
     }
 
-    private static let watchNanoseconds: Int64 = 100_000
+    /// Enough for the answer to reach a client nearby, and for its next command to be read.
+    private static let watchMicroseconds: UInt64 = 250
     private static let longestSleep: Int64 = 60_000
 
     private let name: String
@@ -74,7 +76,7 @@ final class GroupThread: GroupWaker {
 
     private func run(_ rounds: GroupRounds) {
         var leaving: [Departure] = []
-        var crowdedUntil = ContinuousClock.now
+        var busyWait = BusyWait(microseconds: Self.watchMicroseconds)
         while true {
             leaving += takeNews(for: rounds)
             // One that is at something that takes long leaves when it is back.
@@ -92,7 +94,7 @@ final class GroupThread: GroupWaker {
                     tell { $0.arriving.append(loop) }
                 }
             }
-            if outcome.expectsCommand { watch(&crowdedUntil) }
+            if outcome.expectsCommand { watch(&busyWait) }
         }
     }
 
@@ -121,17 +123,11 @@ final class GroupThread: GroupWaker {
 
     /// Looks out for news for a moment before the thread goes to sleep: a client that sends one command after the other
     /// has its next one here sooner than a sleeping thread would wake up.
-    ///
-    /// - Parameter crowdedUntil: until when this does nothing.
-    private func watch(_ crowdedUntil: inout ContinuousClock.Instant) {
-        var now = ContinuousClock.now
-        guard now >= crowdedUntil else { return }
-        let end = now + .nanoseconds(Self.watchNanoseconds)
-        while !hasNews.load(ordering: .acquiring), now < end {
-            sched_yield()
-            now = .now
-        }
-        // A busy neighbour keeps the core for its whole time slice, whereas a sleeping thread is woken at once.
-        if now > end + .milliseconds(1) { crowdedUntil = now + .milliseconds(250) }
+    private func watch(_ wait: inout BusyWait) {
+        wait.poll(
+            now: { DispatchTime.now().uptimeNanoseconds },
+            pause: { _ = sched_yield() },
+            until: { hasNews.load(ordering: .acquiring) }
+        )
     }
 }
