@@ -63,6 +63,9 @@ package struct HTTPAPIConfiguration: Sendable {
     package var runners = RunnerServices()
     /// Nil for a server that keeps no large objects.
     package var blobs: (any BlobGateway)?
+    /// Whether an event loop stays awake for the answer to a client that has the server to itself. Not for members of a
+    /// cluster: their answers take longer, and their other threads need the cores.
+    package var pollsForAnswers = false
 
     package init(
         host: String = "127.0.0.1",

@@ -292,6 +292,7 @@ struct ServeCommand: AsyncParsableCommand {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
         api.blobs = node.blobs
+        api.pollsForAnswers = node.isSingle
         let gate = try await access.login.gate(of: node, data: data, isLocal: access.isLocal(host: host), logger)
         let ownRunner = runner.runner(of: node, &api, hasTenants: access.login.multiTenancy, logger)
         let server = HTTPAPI.makeServer(

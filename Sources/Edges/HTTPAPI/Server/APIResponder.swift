@@ -10,6 +10,8 @@ struct APIResponder: Sendable {
     let table: RouteTable
     let backend: Backend
     let logger: Logger
+    /// Nil for a server whose event loops do not poll for answers.
+    let arrivals: AnswerWatch.Arrivals?
     /// By the position of the route.
     private let audited: [AuditedRoute]
     private let addressRates = RateLimiter()
@@ -18,6 +20,7 @@ struct APIResponder: Sendable {
         self.table = table
         self.backend = backend
         self.logger = logger
+        self.arrivals = backend.configuration.pollsForAnswers ? AnswerWatch.Arrivals() : nil
         self.audited = backend.gate == nil ? [] : table.routes.map { AuditedRoute($0) }
     }
 
