@@ -392,11 +392,9 @@ package final class Replica {
             return answer(request.request.id, .answered(.rejected(refusal)))
         }
         guard queue.clientCount < limits.queuedCommands else {
-            answer(
-                request.request.id,
-                .refused(reason: "\(queue.clientCount) commands are waiting already; try again a little later")
-            )
-            return
+            let cause = isSaveBehind ? " until the disk has taken the changes that fill the memory" : ""
+            let reason = "\(queue.clientCount) commands are waiting already\(cause); try again a little later"
+            return answer(request.request.id, .refused(reason: reason))
         }
         queue.append(request)
         if let command = gateways.note(request.request.id, lowestOpen: request.lowestOpen) {

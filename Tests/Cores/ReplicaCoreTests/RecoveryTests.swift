@@ -139,6 +139,54 @@ import Testing
         #expect(harness.answers[id] == .refused(reason: "changes wait to be written"))
     }
 
+    @Test func `while a save hangs for a minute commands wait, then are refused, and nothing is lost`() throws {
+        // given: one layer that is being saved, and another that is full
+        var limits = ReplicaLimits()
+        limits.queuedCommands = 4
+        let state = try SQLiteState.inMemory(options: StateOptions(unsavedBytes: 40_000))
+        let harness = try ReplicaHarness(state: state, limits: limits)
+        try harness.define()
+        harness.holdsSaving = true
+        var taken: [RequestID] = []
+        while harness.replica.queuedCommands < 4, taken.count < 1_000 {
+            taken.append(try harness.submit(ReplicaHarness.create))
+        }
+
+        // when
+        try harness.pass(milliseconds: 60_000)
+        let late = try harness.submit(ReplicaHarness.create)
+
+        // then
+        let reason =
+            "4 commands are waiting already until the disk has taken the changes that fill the memory; "
+            + "try again a little later"
+        #expect(harness.answers[late] == .refused(reason: reason))
+        #expect(taken.filter { harness.answers[$0] == nil } == Array(taken.suffix(4)))
+        harness.holdsSaving = false
+        try harness.step([.saved])
+        #expect(taken.allSatisfy { harness.created($0) != nil })
+        let fresh = try ReplicaHarness(storage: harness.storage.copy(), state: SQLiteState.inMemory())
+        #expect(try Self.withoutPosition(fresh) == Self.withoutPosition(harness))
+    }
+
+    @Test func `readers whose index does not come are bounded, read nothing old, and keep no command waiting`() throws {
+        var limits = ReplicaLimits()
+        limits.waitingReads = 2
+        let harness = try ReplicaHarness(limits: limits)
+        try harness.define()
+        harness.holdsSaving = true
+        let reads = [ReadRequestID(1), ReadRequestID(2), ReadRequestID(3)]
+
+        for read in reads { try harness.step([.read(read)]) }
+        try harness.pass(milliseconds: 60_000)
+
+        #expect(harness.readyReads.isEmpty && harness.failedReads == [reads[2]])
+        #expect(harness.created(try harness.submit(ReplicaHarness.create)) != nil)
+        harness.holdsSaving = false
+        try harness.step([.saved])
+        #expect(harness.readyReads == [reads[0], reads[1]])
+    }
+
     @Test func `without space for archiving the finished instances are removed later`() throws {
         let harness = try ReplicaHarness()
         try harness.define()
