@@ -321,7 +321,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         writer = nil
         byKey.unload()
         scans = [:]
-        following = nil
+        following.unload()
     }
 
     @_specialize(where Element == ElementInstanceRecord)
