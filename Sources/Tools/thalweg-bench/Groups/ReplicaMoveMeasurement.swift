@@ -6,6 +6,8 @@ struct ReplicaMoveMeasurement {
     /// The fewest with which replicas can move.
     private static let nodes = 4
     private static let groups = 2
+    /// Entries that a replica under load may lack without being behind.
+    private static let usualLag = 100
 
     let setup: GroupsSetup
     let megabytes: Int
@@ -39,7 +41,11 @@ struct ReplicaMoveMeasurement {
             #"{"group":\#(group.number),"from":\#(source),"to":\#(target)}"#,
             at: endpoint,
             settings: self.setup.load,
-            isDone: { $0.hasMoved(group.number, from: source, to: target) }
+            // A new voter has the entries that it missed, but may still be applying them.
+            isDone: {
+                try $0.hasMoved(group.number, from: source, to: target)
+                    && cluster.isLevel(lag: Self.usualLag, group: group.number)
+            }
         )
         let result = try load.run(until: {
             _ = try move.advance(count: load.completedCount)

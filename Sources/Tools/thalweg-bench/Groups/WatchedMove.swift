@@ -19,7 +19,7 @@ final class WatchedMove {
     private let change: [UInt8]
     private let settings: InstanceLoad.Settings
     private let lingerSeconds: Double
-    private let isDone: (Placement) -> Bool
+    private let isDone: (Placement) throws -> Bool
     private var pool: ClientPool?
     private var isTaken = false
     /// When the placement is asked for again; nil while a request is under way.
@@ -42,7 +42,7 @@ final class WatchedMove {
         at endpoint: Endpoint,
         settings: InstanceLoad.Settings,
         lingerSeconds: Double = 0,
-        isDone: @escaping (Placement) -> Bool
+        isDone: @escaping (Placement) throws -> Bool
     ) {
         self.endpoint = endpoint
         self.change = RequestWriter(endpoint).post("\(Placement.path)/\(route)", body)
@@ -102,7 +102,7 @@ final class WatchedMove {
             }
             if self.isTaken {
                 let document = try JSONParser.parse(Array(answer.body), limits: JSONLimits(bytes: 256 << 20))
-                if self.isDone(Placement(document)) { self.seconds = elapsed }
+                if try self.isDone(Placement(document)) { self.seconds = elapsed }
             }
             self.isTaken = true
             self.nextQuestion = now + Self.pollNanoseconds
