@@ -85,12 +85,14 @@ package struct PlacementView: Hashable, Sendable {
     package var slotMoves: [SlotMove] = []
     /// 0 when the groups have even shares.
     package var slotsToMove = 0
+    /// How many groups are still to be handed to the node that is meant to lead them.
+    package var leadersToMove = 0
     /// What an operator has to see to, in words.
     package var obstacles: [String] = []
 
     package init() {}
 
-    /// Whether everything is where it should be.
+    /// Whether all replicas and slots are where they should be. Leaders follow later.
     package var isSettled: Bool {
         moves.isEmpty && slotsToMove == 0 && obstacles.isEmpty && groups.allSatisfy { $0.state != .creating }
     }

@@ -440,7 +440,9 @@ final class GroupLoop: @unchecked Sendable {
             wasAsleep = replica.isGroupAsleep
             runner.requests.tell(.asleep(replica.isGroupAsleep))
         }
+        let phase = slotMovePhase
         runner.view.withLock { snapshot in
+            snapshot.slotMovePhase = phase
             if snapshot.isAsleep, !replica.isAsleep { snapshot.wakingTime = clock.now }
             snapshot.isAsleep = replica.isAsleep
             snapshot.isReady = replica.isReady && !host.isLogFull
@@ -475,6 +477,15 @@ final class GroupLoop: @unchecked Sendable {
         }
         if runner.group == .cluster { publishPlacement() }
         if isNews { connections.sightChanged() }
+    }
+
+    /// Only the one group that gives slots away reads its state for this.
+    private var slotMovePhase: UInt64 {
+        let placement = connections.placement
+        guard placement.visibleCount > 1, placement.slotMoveSource == runner.group, replica.damage == nil,
+            let record = try? files.state.slotMove(), let table = try? files.state.slotTable()
+        else { return 0 }
+        return table.slots.holds(record.move.run) ? 1 : 2
     }
 
     /// Only between batches does the state show nothing but what is committed.

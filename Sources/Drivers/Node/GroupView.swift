@@ -51,6 +51,8 @@ struct GroupView {
     var featureLevel = FeatureLevel.first
     var supportedLevel = FeatureLevel.first
     var levelHolders: [NodeID] = []
+    /// 1 while it copies slots to another group, 2 while it clears them away, else 0.
+    var slotMovePhase: UInt64 = 0
     /// What is quarantined.
     var quarantines: [QuarantineRecord] = []
 }

@@ -42,6 +42,9 @@ enum NodeMetrics {
         Metric(name: "thalweg_waiting_activations", kind: "gauge", help: "Long polls that wait for jobs.") {
             UInt64($0.parkedActivations)
         },
+        Metric(name: "thalweg_slot_move_phase", kind: "gauge", help: "1 while copying slots, 2 while clearing.") {
+            $0.slotMovePhase
+        },
         Metric(name: "thalweg_state_wal_bytes", kind: "gauge", help: "Size of the state's write-ahead log.") {
             UInt64($0.walBytes)
         },
@@ -85,6 +88,20 @@ enum NodeMetrics {
     /// One gauge. Labels come with their braces.
     static func gauge(_ name: String, help: String, _ samples: [(labels: String, value: String)]) -> String {
         "# HELP \(name) \(help)\n# TYPE \(name) gauge\n" + samples.map { "\(name)\($0.labels) \($0.value)\n" }.joined()
+    }
+
+    /// The placement of the whole cluster, as this node knows it.
+    static func text(placement survey: PlacementSurvey, leadersToMove: Int) -> String {
+        let shares = survey.slots.shares
+        let slots = survey.table.groups.map { (labels: "{group=\"\($0)\"}", value: "\(shares[$0] ?? 0)") }
+        let moves = survey.movesUnderWay.count + survey.plannedMoves.count
+        let gauges: [(name: String, help: String, value: Int)] = [
+            ("replicas", "Moves of replicas that are under way or planned.", moves),
+            ("slots", "Slots that are moving or will.", survey.slotsToMove),
+            ("leaders", "Groups that are to be handed to another leader.", leadersToMove),
+        ]
+        let pending = gauges.map { gauge("thalweg_placement_\($0.name)_to_move", help: $0.help, [("", "\($0.value)")]) }
+        return gauge("thalweg_group_slots", help: "Slots that the group serves.", slots) + pending.joined()
     }
 
     static func text(

@@ -2,11 +2,28 @@ import Identifiers
 import RaftCore
 import Randomness
 import ReplicaCore
+import StateMachine
 import Testing
 
 @Suite struct LeaderSpreadTests {
     private let members = ClusterConfiguration(voters: [1, 2, 3].map { NodeID($0) })
     private let all = MemberReach(node: NodeID(1), connected: [NodeID(2), NodeID(3)])
+
+    @Test func `a leader is still to move unless the one that is meant is absent or full`() {
+        let reports = GroupCounts.groups(3).map { GroupReport($0, term: 1, index: 1, members: members) }
+        var directory = GroupDirectory()
+        directory.note(NodeReport(version: 0, visibleGroups: 3, led: reports), from: NodeID(1), now: 0)
+        let table = PlacementTable(voters: [members.voters, members.voters, members.voters])
+        var survey = PlacementSurvey(table, members: members.voters, directory: directory)
+        var counts = [survey.leadersToMove { group, _ in table.leaders[group] }]
+
+        for (node, isFull) in [(NodeID(2), false), (NodeID(3), true), (NodeID(3), false)] {
+            survey.directory.note(NodeReport(version: 0, visibleGroups: 3, isFull: isFull), from: node, now: 0)
+            counts.append(survey.leadersToMove { group, _ in table.leaders[group] })
+        }
+
+        #expect(counts == [0, 1, 1, 2])
+    }
 
     private func led(_ groups: [UInt32], lag: UInt64 = 0) -> [LeaderSpread.Led] {
         groups.map { number in

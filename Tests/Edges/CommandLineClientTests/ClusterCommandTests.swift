@@ -88,6 +88,14 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         #expect(view.verdict == .healthy && view.document.member("placement") == view.placement)
     }
 
+    @Test func `a plan is not carried out while leaders are still to move`() throws {
+        let waiting = Placement(document: try JSONText.parse(Array(#"{"isSettled":true,"leadersToMove":2}"#.utf8)))
+        let done = Placement(document: try JSONText.parse(Array(#"{"isSettled":true,"leadersToMove":0}"#.utf8)))
+
+        #expect(!waiting.isAtRest && waiting.progress == "2 leaders to move")
+        #expect(done.isAtRest)
+    }
+
     @Test func `a node that lags says so, and the cluster is not quite well`() throws {
         let status = statusBody(lag: #""node 2 is behind by 1204 entries""#)
         let view = try view([(1, "voter", true, 0), (2, "voter", true, nil), (3, "voter", true, nil)], status: status)

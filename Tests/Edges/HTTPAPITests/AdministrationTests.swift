@@ -238,6 +238,20 @@ import Testing
         }
     }
 
+    @Test func `a stale search names the groups that it leaves out`() async throws {
+        let name = try #require(HTTPField.Name("Thalweg-Missing-Groups"))
+        let cases: [(Set<GroupID>, String?)] = [([], nil), ([GroupID(10), GroupID(2)], "2,10")]
+        for (missing, expected) in cases {
+            var script = Self.script
+            script.page.missingGroups = missing
+            try await withAPI(ScriptedGateway(script)) { client async throws in
+                let reply = try await client.send("POST", "/v2/process-instances/search?consistency=stale")
+
+                #expect(reply.status == 200 && reply.headers[name] == expected)
+            }
+        }
+    }
+
     @Test(arguments: queries, ["", "?consistency=linearizable"])
     func `every other answer is linearizable`(_ query: (method: String, path: String), _ suffix: String) async throws {
         let gateway = ScriptedGateway(Self.script)

@@ -34,6 +34,7 @@ final class EngineGroup {
     private var position: StatePosition
     /// What a disk would have after a crash: the state after some of the entries.
     private var disk: (state: SQLiteState, entryCount: Int)?
+    private var foundedGroups = 1
 
     init(_ number: GroupID, environment: EngineEnvironment) throws {
         self.number = number
@@ -42,6 +43,25 @@ final class EngineGroup {
         self.machine = GroupMachine(group: number, catalogue: .installed, runtimes: [engine])
         self.position = state.position
         try machine.reload(from: state)
+    }
+
+    /// Writes what a cluster with so many groups of instances begins with, which is in no entry.
+    func found(groups count: Int) throws {
+        foundedGroups = count
+        try writeFounding(to: state)
+    }
+
+    private func writeFounding(to state: SQLiteState) throws {
+        try state.begin()
+        try state.foundInstanceGroups(foundedGroups, in: number)
+        try state.commit(state.position)
+    }
+
+    private func savedState() throws -> (state: SQLiteState, entryCount: Int) {
+        if let disk { return disk }
+        let blank = try SQLiteState.inMemory()
+        if foundedGroups > 1 { try writeFounding(to: blank) }
+        return (blank, 0)
     }
 
     /// Goes on with another machine, as after a restart.
@@ -54,7 +74,7 @@ final class EngineGroup {
 
     /// Has the disk hold what is there now.
     func saveToDisk() throws {
-        let (saved, count) = try disk ?? (SQLiteState.inMemory(), 0)
+        let (saved, count) = try savedState()
         try follow(from: count, saved)
         if let last = entries.last { try saved.commit(last.position) }
         disk = (saved, entries.count)
@@ -65,7 +85,7 @@ final class EngineGroup {
     /// - Returns: whether nothing is lost.
     func crash(_ environment: EngineEnvironment) throws -> Bool {
         let before = state.digest
-        let (saved, count) = try disk ?? (SQLiteState.inMemory(), 0)
+        let (saved, count) = try savedState()
         disk = nil
         try follow(from: count, saved)
         state = saved

@@ -18,11 +18,7 @@ final class SeveralGroups {
         let environment = EngineEnvironment(modelReader: TestModelReader(), limits: limits)
         self.environment = environment
         groups = try (0...UInt32(count)).map { try EngineGroup(GroupID($0), environment: environment) }
-        for group in groups {
-            try group.state.begin()
-            try group.state.foundInstanceGroups(founded ?? count, in: group.number)
-            try group.state.commit(group.state.position)
-        }
+        for group in groups { try group.found(groups: founded ?? count) }
     }
 
     /// - Returns: nil if the answer comes later.

@@ -113,6 +113,9 @@ private func publication(_ name: String, _ key: String, id: String? = nil, value
         while !isOver {
             try #require(steps < 100)
             let (source, target) = steps.isMultiple(of: 2) ? (2, 3) : (3, 2)
+            // The move so far is not saved, and has to come from the log.
+            let victim = cluster.groups[isTarget ? target : source]
+            try victim.saveToDisk()
             try groups.beginMove(of: "c", to: target)
             for _ in 0..<steps where !cluster.underWay.isEmpty {
                 let (command, receiver) = cluster.underWay.removeFirst()
@@ -121,7 +124,7 @@ private func publication(_ name: String, _ key: String, id: String? = nil, value
             isOver = cluster.underWay.isEmpty
 
             cluster.underWay = []
-            try cluster.groups[isTarget ? target : source].restart(cluster.environment)
+            #expect(try victim.crash(cluster.environment), "step \(steps)")
             try cluster.settle()
 
             let kept = try groups.kept("go", "c")
@@ -171,6 +174,27 @@ private func publication(_ name: String, _ key: String, id: String? = nil, value
 
         #expect(try groups.state(of: waiting)?.state == .completed)
         #expect(try ownerKnownToFirstGroup() == 3)
+    }
+}
+
+/// The slot of `c` is in group 2.
+@Suite struct MessageOrderTests {
+    @Test func `a message that comes back is not overtaken by a younger one`() throws {
+        let groups = try MovingGroups()
+        let gone = try groups.wait(for: "c", in: 1)
+        try groups.cluster.settle()
+        try groups.ask(publication("go", "c", value: 0), key: "older")
+        try groups.cancel(gone)
+        try groups.cluster.deliver(except: 1)
+        try groups.ask(publication("go", "c", value: 1), key: "younger")
+        let next = try groups.wait(for: "c", in: 1)
+        try groups.cluster.deliver(except: 1)
+        try groups.cluster.settle()
+
+        let left = try groups.kept("go", "c").map { $0.variables.entries.first?.value }
+        #expect(try groups.state(of: next)?.state == .completed)
+        #expect(left.count == 1)
+        withKnownIssue("messages of one key do not queue (decision 198)") { #expect(left == [Array("1".utf8)]) }
     }
 }
 

@@ -30,6 +30,13 @@ struct OfficialClientTests {
                 #expect(result.ending == .exited(0), "\(result)")
                 #expect(result.output.contains("all steps passed"), "\(result)")
             }
+            try await TestServer.with { server in
+                try await server.start(["--groups", "3"])
+                let script = "\(Locations.package)/Tests/Whole/EndToEndTests/Python/topology_test.py"
+                let result = try await run([python, script], environment: ["CAMUNDA_REST_ADDRESS": server.url])
+
+                #expect(result.ending == .exited(0), "\(result)")
+            }
         }
     }
 }

@@ -104,7 +104,9 @@ import Testing
             for node in voters { try await cluster[node].kill() }
             let refused = try await cluster[outsider].send(.get("/v2/process-instances/\(keys.min() ?? "")"))
             #expect(refused.status == 503 && refused.text.contains("group 1 cannot be read"), "\(refused)")
-            let partial = try await cluster[outsider].call(.post(Self.search.path + "?consistency=stale", "{}"))
+            let stale = try await cluster[outsider].send(.post(Self.search.path + "?consistency=stale", "{}"))
+            #expect(stale.status == 200 && stale.header("Thalweg-Missing-Groups") == "1", "\(stale)")
+            let partial = stale.json
             let inSecondGroup = keys.count { (Int64($0) ?? 0) >> 51 == 2 }
             #expect(partial.items.count == inSecondGroup && partial["page"]["hasMoreTotalItems"].boolValue == true)
             try await restart(voters, cluster)
@@ -127,7 +129,8 @@ import Testing
     @Test func `groups go on while another one has no quorum, be it group 0`() async throws {
         try await TestCluster.with(groups: 2, founders: 5) { cluster in
             try await restart([1, 2, 3, 4, 5], cluster)
-            let voters = try await operate("plan --wait 30s", cluster, node: 1)
+            // Unlike the plan, this does not wait for leaders.
+            let voters = try await operate("groups balance --timeout 30s", cluster, node: 1)
             let shared = try #require(voters[0].first { voters[1].contains($0) })
             let (server, victims) = (cluster[shared], voters[1].filter { $0 != shared })
             try await deploy(at: server)
@@ -178,7 +181,7 @@ import Testing
             try await cluster[2].publish(0..<6)
             try await cluster[3].createWaiters(6..<12)
             try await restart([1, 2, 3], cluster)
-            try await operate("plan --wait 30s", cluster, node: 2)
+            try await operate("groups balance --timeout 30s", cluster, node: 2)
 
             #expect(try await create(0..<10 + after.count, at: cluster[2]) == before + after)
             let total = try await insist(Self.search, at: cluster[1])["page"]["totalItems"].int64Value
@@ -189,6 +192,13 @@ import Testing
             let groups = placement["groups"].arrayValue ?? []
             #expect(groups.map { $0["slots"].int64Value } == [8_192, 8_192, 0])
             #expect(groups.last?.text("state") == "retired" && placement["slotsToMove"].int64Value == 0)
+            let metrics = try await cluster[1].send(.get("/metrics")).text
+            for sample in [
+                #"group_slots{group="2"} 8192"#, #"group_slots{group="3"} 0"#, #"slot_move_phase{group="1"} 0"#,
+                "placement_slots_to_move 0", "placement_replicas_to_move 0",
+            ] {
+                #expect(metrics.contains("\nthalweg_\(sample)\n"), "\(sample)")
+            }
         }
     }
 

@@ -5,6 +5,19 @@ import Testing
 
 /// What roles, grants and tenants allow, and what the audit log says of it.
 @Suite(.timeLimit(.minutes(3))) struct RightsTests {
+    /// Somebody may change instances in all three groups, and in none from the moment that the grant is deleted.
+    private static func expectRevocation(toReachGroupsOf keys: [String], _ root: Account) async throws {
+        #expect(Set(keys.map { (Int64($0) ?? 0) >> 51 }) == [1, 2, 3])
+        let editor = try await root.user("editor")
+        let grant = try await root.grant("editor", "PROCESS_DEFINITION", "one-task", "UPDATE_PROCESS_INSTANCE")
+        let (paths, body) = (keys.map { "/v2/element-instances/\($0)/variables" }, #"{"variables":{"a":1}}"#)
+        for path in paths { try await editor.call("PUT", path, body) }
+
+        try await root.call("DELETE", "/v2/authorizations/\(grant)")
+
+        for path in paths { #expect(try await editor.status("PUT", path, body) == 403, "\(path)") }
+    }
+
     @Test func `each ready role does its own work and no other`() async throws {
         try await TestServer.withLogin { root in
             try await root.client("groups", "create", "clerks")
@@ -60,6 +73,7 @@ import Testing
             try await root.grant("other", "RESOURCE", "guarded", "DELETE_PROCESS")
             var keys: [String] = []
             for _ in 0..<3 { keys.append(try await root.start("one-task")) }
+            try await Self.expectRevocation(toReachGroupsOf: keys, root)
             // The first group sees its own instances. One of the last is left.
             let last = try #require(keys.max())
             for key in keys where key != last {

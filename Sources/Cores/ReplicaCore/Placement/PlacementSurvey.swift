@@ -187,6 +187,16 @@ package struct PlacementSurvey: Sendable {
 
     // MARK: For operators
 
+    /// How many groups are led by another node than the one that is meant to, and that could.
+    package func leadersToMove(to preferred: (GroupID, _ voters: [NodeID]) -> NodeID?) -> Int {
+        zip(table.groups, table.rows).count { group, row in
+            guard let leader = directory.leader(of: group), let wanted = preferred(group, row.voters) else {
+                return false
+            }
+            return wanted != leader && directory.report(of: wanted)?.isFull == false
+        }
+    }
+
     /// What keeps the cluster from being as the table's settings want it, and will not pass by moves alone.
     package var obstacles: [String] {
         var found = table.groups.prefix(table.counts.visible).filter { directory.leader(of: $0) == nil }

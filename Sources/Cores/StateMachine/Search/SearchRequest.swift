@@ -1,3 +1,5 @@
+package import Identifiers
+
 /// How a filter compares. The numbers travel between nodes: new ones come last.
 package enum ComparisonOperator: UInt8, Hashable, Sendable {
     case equal
@@ -104,6 +106,8 @@ package struct SearchPage: Hashable, Sendable {
     package var hasMoreTotalItems: Bool
     /// More rows belong to the page than the request's `byteLimit` allows.
     package var isCutShort = false
+    /// Those that a stale search could not ask. Set where the pages of the groups are merged.
+    package var missingGroups: Set<GroupID> = []
 
     package init(rows: [ViewRow], totalItems: Int, hasMoreTotalItems: Bool) {
         self.rows = rows

@@ -14,7 +14,6 @@ final class HealthWatch: Sendable {
     private let clock: NodeClock
     private let logger: Logger
     private let spread: Mutex<LeaderSpread>
-    private let planned = Mutex<(version: Int64?, leaders: [GroupID: NodeID])>((nil, [:]))
     private let task = Mutex<Task<Void, Never>?>(nil)
 
     init(link: ClusterLink, right: LeadershipRight, groups: NodeGroups, clock: NodeClock, logger: Logger) {
@@ -47,7 +46,7 @@ final class HealthWatch: Sendable {
         let survey = groups.survey
         // Who should lead changes with every move.
         guard survey.map({ $0.isCurrent && $0.movesUnderWay.isEmpty }) ?? !groups.placement.isInUse else { return }
-        let leaders = survey.map { plannedLeaders(of: $0.table) } ?? [:]
+        let leaders = survey.map { groups.placement.plannedLeaders(of: $0.table) } ?? [:]
         let led = groups.all.compactMap { runner -> LeaderSpread.Led? in
             let view = runner.view.withLock { $0 }
             guard view.isLeader, view.isReady else { return nil }
@@ -70,14 +69,6 @@ final class HealthWatch: Sendable {
         guard let step, let runner = groups[step.group] else { return }
         logger.info("hands a group over", metadata: ["group": "\(step.group)", "node": "\(step.to)"])
         _ = await runner.requests.ask(.transferLeadership(to: step.to), timeout: .seconds(2))
-    }
-
-    /// Worked out once for each version of the table: with many groups that takes a while.
-    private func plannedLeaders(of table: PlacementTable) -> [GroupID: NodeID] {
-        planned.withLock { planned in
-            if planned.version != table.version { planned = (table.version, table.leaders) }
-            return planned.leaders
-        }
     }
 
     private func note(_ verdict: RightToLead.ClockVerdict) {

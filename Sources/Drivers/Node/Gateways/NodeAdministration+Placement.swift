@@ -46,6 +46,7 @@ extension NodeAdministration {
         view.obstacles += survey.table.groups.filter(groups.placement.isBehind)
             .map { "group \($0) is behind with deployments, and executes nothing until it has them" }
         Self.showSlots(of: survey, in: &view)
+        if let link { view.leadersToMove = groups.leadersToMove(survey, reach: link.reach) }
         if groups.leader(of: .cluster) == nil { view.obstacles.insert("group 0 has no leader: no move begins", at: 0) }
         return view
     }

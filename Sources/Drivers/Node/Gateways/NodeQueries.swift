@@ -25,7 +25,8 @@ package struct NodeQueries: QueryGateway {
         while true {
             let pages = try await pages(merged.part, consistency)
             guard var page = merged.page(of: pages.compactMap { $0 }) else { continue }
-            if pages.contains(where: { $0 == nil }) { page.hasMoreTotalItems = true }
+            for (runner, part) in zip(groups, pages) where part == nil { page.missingGroups.insert(runner.group) }
+            if !page.missingGroups.isEmpty { page.hasMoreTotalItems = true }
             return page
         }
     }

@@ -187,11 +187,16 @@ package struct NodeStatus: StatusGateway {
         (backups?.metricsText ?? "") + (link?.sites.metricsText(groups.views) ?? "") + queries.base.chunks.metricsText
     }
 
+    private var placementMetrics: String {
+        guard let link, let survey = groups.survey else { return "" }
+        return NodeMetrics.text(placement: survey, leadersToMove: groups.leadersToMove(survey, reach: link.reach))
+    }
+
     package func metricsText() async -> String {
         NodeMetrics.text(
             groups: groups.views.map { ($0.group, $0.view) },
             lags: groups.served.map { ($0.group, $0.lag) },
             space: folder.space()
-        ) + damages.metricsText + scan.metricsText + recoveryMetrics
+        ) + damages.metricsText + scan.metricsText + recoveryMetrics + placementMetrics
     }
 }

@@ -17,6 +17,7 @@ final class KnownPlacement: Sendable {
     private let visible: Atomic<Int>
     private let stored = Mutex<PlacementTable?>(nil)
     private let storedSlots = Mutex<SlotTable?>(nil)
+    private let planned = Mutex<(version: Int64?, leaders: [GroupID: NodeID])>((nil, [:]))
     private let founded: Int?
 
     /// - Parameters:
@@ -35,6 +36,8 @@ final class KnownPlacement: Sendable {
     /// The same for the slots; nil before that replica has been read, and with one group of instances.
     var slots: SlotTable? { storedSlots.withLock { $0 } }
     var drainedGroups: Set<GroupID> { stored.withLock { $0?.drainedGroups ?? [] } }
+    /// The group that is to give slots away.
+    var slotMoveSource: GroupID? { stored.withLock { $0?.slotMove?.run.group } }
     /// How many groups may have instances.
     var visibleCount: Int { visible.load(ordering: .relaxed) }
     /// False for a cluster with one group of instances, which is on every member.
@@ -51,6 +54,14 @@ final class KnownPlacement: Sendable {
         counts.visible = visibleCount
         counts.total = max(counts.total, counts.visible)
         return counts
+    }
+
+    /// Worked out once for each version of the table: with many groups that takes a while.
+    func plannedLeaders(of table: PlacementTable) -> [GroupID: NodeID] {
+        planned.withLock { planned in
+            if planned.version != table.version { planned = (table.version, table.leaders) }
+            return planned.leaders
+        }
     }
 
     func see(groups count: Int) { visible.max(min(count, limit), ordering: .relaxed) }

@@ -19,6 +19,14 @@ extension NodeGroups {
         return survey
     }
 
+    /// How many groups `HealthWatch` has still to hand over, on all nodes together.
+    func leadersToMove(_ survey: PlacementSurvey, reach: MemberReach) -> Int {
+        let (planned, labels) = (placement.plannedLeaders(of: survey.table), sites?.labels ?? [:])
+        return survey.leadersToMove { group, voters in
+            NodeLabels.preferredLeader(of: group, voters: voters, labels: labels, reach: reach) ?? planned[group]
+        }
+    }
+
     /// A first table, which has every group where it is; nil while that is not known.
     var presentPlacement: PlacementTable? {
         let voters = instances.map(\.sight.members.voters)

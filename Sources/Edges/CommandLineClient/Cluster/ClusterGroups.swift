@@ -169,7 +169,10 @@ struct ClusterPlanCommand: AsyncParsableCommand {
     )
 
     @Option(
-        help: ArgumentHelp("Wait so long for everything to be in place; fail if it is not.", valueName: "duration"),
+        help: ArgumentHelp(
+            "Wait so long for replicas, slots and leaders; fail if not in place.",
+            valueName: "duration"
+        ),
         transform: DurationArgument.argument
     )
     var wait: DurationArgument?
@@ -177,7 +180,7 @@ struct ClusterPlanCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await common.perform(watch) { try $0.showPlan(await $0.placement(within: wait) { $0.isSettled }) }
+        try await common.perform(watch) { try $0.showPlan(await $0.placement(within: wait) { $0.isAtRest }) }
     }
 }
 

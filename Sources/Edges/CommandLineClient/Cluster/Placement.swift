@@ -29,6 +29,9 @@ struct Placement: Sendable {
     var retired: [String] { groups(in: "retired") }
     var isPaused: Bool { document.member("isPaused")?.boolValue ?? false }
     var slotsToMove: Int { document.member("slotsToMove")?.integerValue ?? 0 }
+    var leadersToMove: Int { document.member("leadersToMove")?.integerValue ?? 0 }
+    /// Whether the leaders are spread, too.
+    var isAtRest: Bool { isSettled && leadersToMove == 0 }
     private var obstacles: [String] { list("obstacles").compactMap(\.stringValue).map { TerminalText.sanitized($0) } }
     private var underWay: [JSONValue] { list("moves").filter { $0.text("state") == "moving" } }
 
@@ -54,6 +57,7 @@ struct Placement: Sendable {
         if let group = creating.first { return "creating group \(group)" }
         if slotsToMove > 0 { return "\(slotsToMove) \(slotsToMove == 1 ? "slot" : "slots") to move" }
         if count > 0 { return rest }
+        if leadersToMove > 0 { return "\(leadersToMove) \(leadersToMove == 1 ? "leader" : "leaders") to move" }
         if let group = groups(in: "draining").first { return "group \(group) waits for its instances to end" }
         return "every group is where it should be"
     }

@@ -90,7 +90,7 @@ extension RouteManual {
     ]
 
     private static let placement: Shape = [
-        "version replicationFactor slotsToMove": .integer, "isSettled isPaused": .boolean,
+        "version replicationFactor slotsToMove leadersToMove": .integer, "isSettled isPaused": .boolean,
         "replaceAfterMilliseconds": .integer.orNull, "obstacles": [.text],
         "groups": [
             [

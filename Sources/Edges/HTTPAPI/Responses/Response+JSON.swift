@@ -1,4 +1,5 @@
 import Gateway
+import Identifiers
 import JSON
 import NIOCore
 
@@ -18,10 +19,16 @@ extension Response {
     }
 
     /// Says so if the answer to a query may be older than what the cluster has acknowledged.
-    func answering(_ call: Call) throws(Problem) -> Response {
+    ///
+    /// - Parameter missing: the groups that it leaves out.
+    func answering(_ call: Call, without missing: Set<GroupID> = []) throws(Problem) -> Response {
         guard try call.consistency() == .stale else { return self }
         var response = self
         response.fields.append(("Thalweg-Consistency", "stale"))
+        if !missing.isEmpty {
+            let numbers = missing.sorted().map { String($0.rawValue) }
+            response.fields.append(("Thalweg-Missing-Groups", numbers.joined(separator: ",")))
+        }
         return response
     }
 }

@@ -82,6 +82,7 @@ enum PlacementRoutes {
             writer.numberOrNull("copiedBytes", move.copiedBytes)
             writer.numberOrNull("totalBytes", move.totalBytes)
         }
+        writer.member("leadersToMove", view.leadersToMove)
         writer.member("slotsToMove", view.slotsToMove)
         writer.objects("slotMoves", view.slotMoves) { writer, move in
             writer.member("firstSlot", move.slots.lowerBound)

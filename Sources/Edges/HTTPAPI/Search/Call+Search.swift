@@ -67,7 +67,7 @@ extension Call {
         writer.endArray()
         writer.page(page, of: request)
         writer.endObject()
-        return try .json(writer).answering(self)
+        return try .json(writer).answering(self, without: page.missingGroups)
     }
 
     /// One page of a search, as far as the caller may see it.
@@ -106,7 +106,8 @@ extension Call {
         rest.endObject()
         try await body.add(Array(#"{"items":["#.utf8), inFront: true)
         try await body.add(Array("],".utf8) + rest.bytes.dropFirst(), inFront: false)
-        return try Response(status: 200, contentType: "application/json", spooled: body).answering(self)
+        let response = Response(status: 200, contentType: "application/json", spooled: body)
+        return try response.answering(self, without: parts.ends.missingGroups)
     }
 
     /// Answers with rows that are in memory anyway.
@@ -127,7 +128,7 @@ extension Call {
         writer.page(page, of: request)
         more(&writer)
         writer.endObject()
-        return try .json(writer).answering(self)
+        return try .json(writer).answering(self, without: page.missingGroups)
     }
 
     /// Rows that one request looks through.

@@ -122,6 +122,7 @@ struct FaultInjector: Sendable {
         case .retire: try self.retire(targets[0], &record)
         case .lose: try self.lose(plan, targets[0], &record)
         case .addGroups: try self.addGroups(plan, &record)
+        case .killDuringMoves: try self.killDuringMoves(plan, &record)
         case .replace: try self.replace(plan, targets, &record)
         case .recover: try self.recover(plan, targets, &record)
         case .restore: try self.restoreBackup(plan, &record)

@@ -4,7 +4,8 @@ import ProcessKit
 
 /// A cluster with several groups grows and shrinks, by the commands that an operator would use.
 extension FaultInjector {
-    private static let moveLimit = 150.0
+    /// How long moves may take, in seconds.
+    static let moveLimit = 150.0
 
     /// A node that was not among the founders joins, and gets its share of the replicas.
     func join(_ node: Int, _ record: inout FaultRecord) throws {
@@ -102,9 +103,9 @@ extension FaultInjector {
             // Nothing moves any more.
             if groups.count == plan.total, placement["isSettled"].boolValue == true { return false }
             guard let move = placement["slotMoves"].arrayValue?.first, move.text("state") == "moving",
-                let leader = groups.first(where: { $0.integer("group") == move.integer("from") })?.integer("leader")
+                let leader = placement.row(of: move.integer("from")).integer("leader")
             else { return nil }
-            giver = self.cluster.present.first { Int64(self.cluster.member($0).id) == leader }
+            giver = self.node(withID: leader)
             return giver == nil ? nil : true
         }
         record.prove("slots were seen to move", giver != nil)

@@ -26,8 +26,8 @@ extension FaultInjector {
             throw DrillFailure("Expected python3, which changes the value, but it is not installed")
         }
         let database = try self.stateDatabase(of: node)
-        let damages = self.metric("thalweg_state_damages_total", of: node)
-        let repairs = self.metric("thalweg_state_repairs_total", of: node)
+        let damages = self.metricSum("thalweg_state_damages_total", of: node)
+        let repairs = self.metricSum("thalweg_state_repairs_total", of: node)
         self.begin(&record)
         let result = try CommandResult.require([python, "-c", Self.script, database])
         record.prove(
@@ -58,13 +58,13 @@ extension FaultInjector {
 
     private func waitForMetric(_ name: String, above value: Double, of node: Int) -> Bool {
         let found: Bool? = waitFor(seconds: Self.noticeLimit, every: 0.02) {
-            self.metric(name, of: node) > value || self.isAborted.value ? true : nil
+            self.metricSum(name, of: node) > value || self.isAborted.value ? true : nil
         }
         return found == true && !self.isAborted.value
     }
 
     /// The sum of a metric over all groups; 0 when the node does not answer.
-    private func metric(_ name: String, of node: Int) -> Double {
+    func metricSum(_ name: String, of node: Int) -> Double {
         let request = HTTPRequest.get("/metrics")
         guard let reply = try? HTTPConnection.send(request, to: self.cluster.addresses[node], timeoutSeconds: 1) else {
             return 0

@@ -82,6 +82,8 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case lose
     /// Groups are added; a node is killed for `lasting` while slots move to them; then the last group is drained.
     case addGroups = "add-groups"
+    /// Replicas and slots move over slow links; at each step the source, the target or the leader is killed.
+    case killDuringMoves = "kill-during-moves"
     /// A minority loses its machines; after `lasting` new ones take their place by `cluster replace`.
     case replace
     /// A majority loses its machines; after `lasting` the survivors make a new cluster by `recover`.
@@ -104,7 +106,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     /// Whether links have to be under the drill's control.
     package var needsLinks: Bool {
         switch self {
-        case .cut, .cutOneWay, .slowLinks, .lossyLinks: true
+        case .cut, .cutOneWay, .slowLinks, .lossyLinks, .killDuringMoves: true
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .fillDisk, .slowDisk, .clockJump,
             .expireCertificate, .garbage, .trap, .runaway, .rotHistory, .rotState, .flipBits, .amnesia,
             .powerCutAfterKill, .join, .drain, .retire, .lose, .addGroups, .replace, .recover, .restore, .rewind,
@@ -118,7 +120,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         switch self {
         case .transfer, .wipe, .rollingRestart, .expireCertificate, .garbage, .rotHistory, .rotState: true
         case .powerCutAfterKill, .flipBits, .join, .drain, .retire, .lose, .addGroups, .grow, .upgrade: true
-        case .cut, .cutOneWay, .slowLinks, .lossyLinks, .replace, .recover, .restore, .rewind: true
+        case .cut, .cutOneWay, .slowLinks, .lossyLinks, .replace, .recover, .restore, .rewind, .killDuringMoves: true
         case .busy, .killAtFire: false
         case .kill, .pause, .stop, .restartAll, .fillDisk, .slowDisk, .clockJump, .trap, .runaway, .amnesia: false
         }
@@ -130,7 +132,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     /// Keys of a scenario file that only this kind has.
     var ownKeys: [String] {
         switch self {
-        case .slowLinks, .slowDisk: ["delay"]
+        case .slowLinks, .slowDisk, .killDuringMoves: ["delay"]
         case .lossyLinks: ["loss"]
         case .clockJump: ["shift"]
         case .runaway, .killAtFire: ["limit"]

@@ -198,7 +198,10 @@ enum ScenarioBuilder {
                     throw node.error("Expected several groups and a target like 'node 4' for \(fault.kind.rawValue)")
                 }
             }
-            if [.grow, .upgrade].contains(fault.kind), fault.times > 1 {
+            if fault.kind == .killDuringMoves, scenario.groups < 2 || scenario.nodes < 4 {
+                throw node.error("Expected several groups and at least four nodes for \(fault.kind.rawValue)")
+            }
+            if [.grow, .upgrade, .killDuringMoves].contains(fault.kind), fault.times > 1 {
                 throw node.error("Expected the fault \(fault.kind.rawValue) only once")
             }
             if case .site(let name) = fault.target, !scenario.sites.contains(where: { $0.name == name }) {
