@@ -24,6 +24,9 @@ public struct ByteReader {
     /// Number of bytes that were not read yet.
     public var remaining: Int { end - position }
 
+    /// What was read since an earlier `position`.
+    package func consumed(since start: Int) -> ArraySlice<UInt8> { bytes[start..<position] }
+
     /// Passes over bytes.
     public mutating func skip(_ count: Int) throws {
         guard count <= remaining else {

@@ -218,9 +218,8 @@ struct ParkedRequests {
 
     private mutating func removeAll(where isLeaving: (Entry) -> Bool) -> [Entry] {
         var gone: [Entry] = []
-        for (name, list) in entries {
+        for (name, list) in entries where list.contains(where: isLeaving) {
             let kept = list.filter { !isLeaving($0) }
-            guard kept.count != list.count else { continue }
             gone += list.filter(isLeaving)
             entries[name] = kept.isEmpty ? nil : kept
         }
@@ -229,5 +228,5 @@ struct ParkedRequests {
         return gone.map { ($0, $0.id.description) }.sorted { $0.1 < $1.1 }.map(\.0)
     }
 
-    var nextDeadline: WallTime? { entries.values.lazy.compactMap { $0.map(\.until).min() }.min() }
+    var nextDeadline: WallTime? { entries.values.lazy.compactMap { $0.lazy.map(\.until).min() }.min() }
 }

@@ -129,7 +129,8 @@ extension Replica {
     }
 
     private func execute(_ submitted: SubmittedRequest, into batch: inout BatchInProgress) throws {
-        let request = submitted.request
+        var request = submitted.request
+        request.command.keepHashIfMarked()
         do {
             guard try isNew(request, into: &batch) else { return }
             let result = try process(.client(request), into: &batch)

@@ -63,7 +63,9 @@ package final class Catalogue: Sendable {
             throw Catalogue.unknown("command", number)
         }
         let requester = try Requester(from: &reader)
-        return Command(try kind.init(from: &reader), by: requester)
+        let start = reader.position
+        let content = try kind.init(from: &reader)
+        return Command(content, by: requester, encoded: reader.consumed(since: start))
     }
 
     package func answer(from reader: inout ByteReader) throws -> Answer {

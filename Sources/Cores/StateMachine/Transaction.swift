@@ -60,6 +60,8 @@ package final class Transaction {
     /// - Throws: a rejection, if not every member of the cluster knows this kind of event.
     package func emit<Kind: EventKind>(_ event: Kind) throws {
         if Kind.since > featureLevel { throw refusal(since: Kind.since) }
+        // Most commands have several: the list would grow again and again.
+        if events.isEmpty { events.reserveCapacity(16) }
         events.append(Event(event))
         try event.apply(to: state)
     }

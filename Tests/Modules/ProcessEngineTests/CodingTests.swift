@@ -53,6 +53,19 @@ import Testing
         #expect(Set(CodingSamples.commands.map { CommandHash.of($0) }).count == CodingSamples.commands.count)
     }
 
+    @Test func `a command has one hash, whether it is encoded for it, keeps it or was received`() throws {
+        #expect(StableHash.of(Array("a".utf8)) == Int64(bitPattern: 0xaf63_dc4c_8601_ec8c))
+        for command in CodingSamples.commands {
+            var kept = command
+            kept.requester = Requester(subject: "ada")
+            kept.keepHashIfMarked()
+            let received = try Self.readBack(Self.bytes(kept.write), by: Catalogue.command)
+
+            let hashes = [kept, received, Command(received.content)].map { CommandHash.of($0) }
+            #expect(Set(hashes) == [CommandHash.of(command)], "\(command)")
+        }
+    }
+
     @Test func `all kinds of events are among the samples`() {
         var kinds: Set<UInt64> = []
         for sample in CodingSamples.events {

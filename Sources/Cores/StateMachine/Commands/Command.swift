@@ -6,10 +6,23 @@ package import Records
 package struct Command: Sendable {
     package let content: any CommandKind
     package var requester: Requester
+    /// What `CommandHash` says of it, where that is known without encoding it.
+    fileprivate var knownHash: Int64?
 
     package init(_ content: any CommandKind, by requester: Requester = Requester()) {
         self.content = content
         self.requester = requester
+    }
+
+    /// A command that was read from `encoded`. Its sender wrote that, so the hash is the one it has there.
+    init(_ content: any CommandKind, by requester: Requester, encoded: ArraySlice<UInt8>) {
+        self.init(content, by: requester)
+        knownHash = StableHash.extending(StableHash.of([number]), by: encoded)
+    }
+
+    /// Keeps the hash of a command that is marked by it: its receipt needs it a second time.
+    package mutating func keepHashIfMarked() {
+        if knownHash == nil, case .command = content.culprit { knownHash = CommandHash.of(self) }
     }
 
     package var number: UInt8 { type(of: content).number }
@@ -49,6 +62,7 @@ extension Command: CustomStringConvertible {
 /// A hash of a command that is the same on every node and after a restart, and whoever asks for it.
 package enum CommandHash {
     package static func of(_ command: Command) -> Int64 {
+        if let known = command.knownHash { return known }
         var writer = ByteWriter()
         writer.write(command.number)
         command.content.write(to: &writer)
@@ -59,7 +73,12 @@ package enum CommandHash {
 /// A hash that is the same on every machine and in every release (FNV-1a, 64 bits).
 package enum StableHash {
     package static func of(_ bytes: [UInt8]) -> Int64 {
-        var hash: UInt64 = 0xcbf2_9ce4_8422_2325
+        extending(Int64(bitPattern: 0xcbf2_9ce4_8422_2325), by: bytes[...])
+    }
+
+    /// The hash of the bytes that `start` is the hash of, followed by these.
+    static func extending(_ start: Int64, by bytes: ArraySlice<UInt8>) -> Int64 {
+        var hash = UInt64(bitPattern: start)
         for byte in bytes {
             hash ^= UInt64(byte)
             hash = hash &* 0x100_0000_01b3
