@@ -82,19 +82,24 @@ struct CommandQueue {
         return nil
     }
 
-    /// Takes all client commands out. What follows from the state goes, too: it is found again; and so is what was to
-    /// be quarantined, if that is still so.
-    mutating func removeAllClients() -> [SubmittedRequest] {
+    /// Takes all client commands out, and of the urgent others those that are not to stay.
+    mutating func removeClients(keeping stays: (InternalCommand) -> Bool = { _ in true }) -> [SubmittedRequest] {
         var clients = waiting.removeAll()
-        _ = due.removeAll()
-        _ = continuations.removeAll()
         for item in urgent.removeAll() {
             switch item {
             case .client(let request): clients.append(request)
-            case .scheduled(let command): if command.source == .message { urgent.append(item) }
+            case .scheduled(let command): if stays(command) { urgent.append(item) }
             }
         }
         return clients
+    }
+
+    /// Takes all client commands out. What follows from the state goes, too: it is found again; and so is what was to
+    /// be quarantined, if that is still so.
+    mutating func removeAllClients() -> [SubmittedRequest] {
+        _ = due.removeAll()
+        _ = continuations.removeAll()
+        return removeClients { $0.source == .message }
     }
 }
 

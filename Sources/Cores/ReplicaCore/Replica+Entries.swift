@@ -229,8 +229,9 @@ extension Replica {
                 count += 1
                 // Whoever has much to make up for does not keep all of it in memory.
                 if state.needsSaving, !unsaved.isStuck {
-                    try endSave()
-                    if damage == nil, !unsaved.isStuck { try beginSave() }
+                    // Who is alone does so only as it starts. Others do not wait: they take no more (`applyQueued`).
+                    if isAlone { try endSave() }
+                    if damage == nil, !unsaved.isStuck, !unsaved.isUnderWay { try beginSave() }
                 }
                 if damage != nil { break }
             }

@@ -195,7 +195,8 @@ extension Replica {
         let may = hostLetsLead && damage == nil && !(block?.isUnknown ?? false)
         // Whoever is alone has nobody to leave it to.
         guard may || !isAlone else { return }
-        raft.setElectionPriority(may ? .rank(0) : hostLetsLead ? .lastResort : .never)
+        // Who waits for a save could execute nothing. A leader stays: under overload the next would fare no better.
+        raft.setElectionPriority(may && !isHeldUpBySave ? .rank(0) : hostLetsLead ? .lastResort : .never)
         guard !may, raft.role == .leader else { return }
         if let successor = bestSuccessor { raft.transferLeadership(to: successor) } else { raft.stepDown() }
     }
@@ -207,7 +208,7 @@ extension Replica {
         guard raft.role != .leader, raft.leader == node else { return }
         raft.forgetLeader()
         // Others come first.
-        guard damage == nil else { return }
+        guard damage == nil, !isHeldUpBySave else { return }
         campaignDelay = electionTurn(without: node, random: random)
         campaignTime = time + campaignDelay
         campaignsLeft = 4

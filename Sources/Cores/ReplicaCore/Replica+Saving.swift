@@ -17,6 +17,8 @@ struct Unsaved {
     var leaving: Int?
     /// Whether stored chains wait for that save.
     var holdsChains = false
+    /// Since when the group waits for that save, because as much again is to be saved.
+    var behindSince: WallTime?
     /// Changes rest in memory so many times as long as usual.
     var stretch: Int64 = 1
 
@@ -87,6 +89,28 @@ extension Replica {
     /// Whether saving cannot keep up with what changes.
     var isSaveBehind: Bool { unsaved.isUnderWay && state.needsSaving }
 
+    /// Whether the group has waited for a save for so long that nobody else is to wait for it.
+    var isHeldUpBySave: Bool { unsaved.behindSince.map { time >= $0 + limits.holdUpMilliseconds } ?? false }
+
+    /// What callers and operators are told of that; nil while it is not so.
+    package var holdUpReason: String? {
+        guard isHeldUpBySave else { return nil }
+        return "group \(group) waits until the disk has taken the changes that fill the memory; "
+            + "try again a little later"
+    }
+
+    /// Turns waiting commands away once a save has held them up for too long. Called after each step: ticks go on
+    /// while a save is under way.
+    func reviewHoldUp() {
+        unsaved.behindSince = isSaveBehind ? unsaved.behindSince ?? time : nil
+        if let reason = holdUpReason {
+            for request in queue.removeClients() { answer(request.request.id, .refused(reason: reason)) }
+        }
+        guard wasHeldUp != isHeldUpBySave else { return }
+        wasHeldUp.toggle()
+        settleRightToLead()
+    }
+
     /// Begins to save the state, which somebody else does.
     func beginSave() throws { if try freeze() { actions.append(.save) } }
 
@@ -110,6 +134,7 @@ extension Replica {
         guard let leaving = unsaved.leaving else { return }
         if exchange(&unsaved.holdsChains, with: false) { nextDue = .unknown }
         unsaved.leaving = nil
+        unsaved.behindSince = nil
         let hasSucceeded = try noteTrouble { try state.endSaving() }
         guard hasSucceeded else { return }
         unsaved.isStuck = false

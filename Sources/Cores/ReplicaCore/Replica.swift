@@ -86,6 +86,7 @@ package final class Replica {
     /// What callers are told while there is no space.
     var refusal = "committed entries wait to be applied"
     var wasLeader = false
+    var wasHeldUp = false
     var ticksSinceUpkeep = 0
     var sleep = Sleep()
     /// For how many ticks nothing was heard of a member; a leader's view, begun anew with every leadership.
@@ -268,7 +269,7 @@ package final class Replica {
     /// long as a batch takes.
     package var isReady: Bool {
         raft.role == .leader && position.appliedTerm == raft.term && damage == nil && block == nil && !isSplit
-            && !isStalled
+            && !isStalled && !isHeldUpBySave
     }
 
     /// Takes inputs, does what can be done, and returns what is to be done outside, in order.
@@ -280,6 +281,7 @@ package final class Replica {
         self.time = max(self.time, time)
         for input in inputs { try take(input) }
         try proceed()
+        reviewHoldUp()
         try reviewSleep()
         let result = actions
         actions.removeAll(keepingCapacity: true)
@@ -388,6 +390,7 @@ package final class Replica {
         }
         if isSplit { return answer(request.request.id, .refused(reason: splitReason)) }
         if isStalled, block == nil { return answer(request.request.id, .refused(reason: refusal)) }
+        if let reason = holdUpReason { return answer(request.request.id, .refused(reason: reason)) }
         if let refusal = request.request.command.content.sizeRefusal {
             return answer(request.request.id, .answered(.rejected(refusal)))
         }
@@ -447,6 +450,11 @@ package final class Replica {
     private func applyQueued() throws -> Int {
         // What cannot be applied now stays with the core, which then hands out no more.
         guard !applyQueue.isEmpty, damage == nil, block == nil, waitingEntries.isEmpty else { return 0 }
+        if isSaveBehind, !hasOpenBatch, !isAlone {
+            // The entries stay in the log, and the thread is free for the log and for other groups.
+            for work in applyQueue where hasOrphans { for entry in work.entries { resolveOrphans(by: entry.id) } }
+            return 0
+        }
         let works = applyQueue
         applyQueue = []
         let entries = works.flatMap(\.entries)

@@ -147,6 +147,8 @@ package final class NoExecutionMarker: ExecutionMarker, Sendable {
 package struct ReplicaLimits: Hashable, Sendable {
     /// Client commands that may wait; beyond it new ones are refused.
     package var queuedCommands = 4_096
+    /// For how long a save may hold a group up before commands are refused, in milliseconds.
+    package var holdUpMilliseconds: Int64 = 1_000
     package var commandsPerBatch = 256
     /// Events of a batch end it once they are this large.
     package var bytesPerBatch = 1 << 20

@@ -444,6 +444,7 @@ final class GroupLoop: @unchecked Sendable {
             if snapshot.isAsleep, !replica.isAsleep { snapshot.wakingTime = clock.now }
             snapshot.isAsleep = replica.isAsleep
             snapshot.isReady = replica.isReady && !host.isLogFull
+            snapshot.holdUp = replica.holdUpReason
             snapshot.isLeader = replica.role == .leader
             snapshot.term = replica.term
             snapshot.commitIndex = replica.commitIndex

@@ -7,6 +7,8 @@ import StateStore
 /// What other threads may see of a group's replica.
 struct GroupView {
     var isReady = false
+    /// Says that the group has waited too long for a save.
+    var holdUp: String?
     var isLeader = false
     var term = Term.zero
     var commitIndex = LogIndex.zero

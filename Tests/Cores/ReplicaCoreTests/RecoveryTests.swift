@@ -151,22 +151,80 @@ import Testing
         while harness.replica.queuedCommands < 4, taken.count < 1_000 {
             taken.append(try harness.submit(ReplicaHarness.create))
         }
+        let waiting = Array(taken.suffix(4))
+        let crowded = try harness.submit(ReplicaHarness.create)
+        let cause = "until the disk has taken the changes that fill the memory; try again a little later"
+        #expect(harness.answers[crowded] == .refused(reason: "4 commands are waiting already \(cause)"))
+        try harness.pass(milliseconds: 999)
+        #expect(taken.filter { harness.answers[$0] == nil } == waiting && harness.replica.isReady)
 
         // when
+        try harness.pass(milliseconds: 1)
+
+        // then: those that waited are told, and so is a single one that comes later
+        let refusal = RequestOutcome.refused(reason: "group 1 waits \(cause)")
+        #expect(waiting.allSatisfy { harness.answers[$0] == refusal } && !harness.replica.isReady)
         try harness.pass(milliseconds: 60_000)
         let late = try harness.submit(ReplicaHarness.create)
-
-        // then
-        let reason =
-            "4 commands are waiting already until the disk has taken the changes that fill the memory; "
-            + "try again a little later"
-        #expect(harness.answers[late] == .refused(reason: reason))
-        #expect(taken.filter { harness.answers[$0] == nil } == Array(taken.suffix(4)))
+        #expect(harness.answers[late] == refusal)
         harness.holdsSaving = false
         try harness.step([.saved])
-        #expect(taken.allSatisfy { harness.created($0) != nil })
+        #expect(harness.replica.isReady && taken.dropLast(4).allSatisfy { harness.created($0) != nil })
+        #expect(harness.created(try harness.submit(ReplicaHarness.create)) != nil)
         let fresh = try ReplicaHarness(storage: harness.storage.copy(), state: SQLiteState.inMemory())
         #expect(try Self.withoutPosition(fresh) == Self.withoutPosition(harness))
+    }
+
+    @Test func `commands that a save holds up for a moment are executed`() throws {
+        let harness = try ReplicaHarness(state: SQLiteState.inMemory(options: StateOptions(unsavedBytes: 40_000)))
+        try harness.define()
+        harness.holdsSaving = true
+        var taken: [RequestID] = []
+
+        for _ in 0..<2 {
+            while harness.replica.queuedCommands == 0, taken.count < 1_000 {
+                taken.append(try harness.submit(ReplicaHarness.create))
+            }
+            try harness.pass(milliseconds: 900)
+            try harness.step([.saved])
+        }
+
+        #expect(taken.count < 1_000 && taken.allSatisfy { harness.created($0) != nil })
+    }
+
+    @Test func `a follower whose save hangs applies no more, goes on with its log, and lets others lead`() throws {
+        // given
+        let trio = try Trio()
+        let state = try SQLiteState.inMemory(options: StateOptions(unsavedBytes: 40_000))
+        let follower = try ReplicaHarness(id: 3, voters: [1, 2, 3], state: state)
+        trio.members[2] = follower
+        let leader = try trio.elect(among: [1, 2])
+        try leader.define()
+        try trio.settle()
+        follower.holdsSaving = true
+        func create() throws {
+            try leader.submit(ReplicaHarness.create)
+            try trio.settle()
+        }
+        for _ in 0..<500 where follower.replica.appliedIndex == leader.replica.appliedIndex { try create() }
+        let applied = follower.replica.appliedIndex
+
+        // when
+        try follower.pass(milliseconds: 60_000)
+        for _ in 0..<10 { try create() }
+
+        // then
+        #expect(follower.replica.appliedIndex == applied && follower.replica.holdUpReason != nil)
+        #expect(follower.storage.lastIndex == leader.storage.lastIndex)
+        trio.isolated = [leader.id.rawValue]
+        let successor = try trio.elect(among: [3, 3 - leader.id.rawValue])
+        let id = try successor.submit(ReplicaHarness.create)
+        try trio.settle()
+        #expect(successor !== follower && successor.created(id) != nil, "it counts towards the quorum")
+        follower.holdsSaving = false
+        try follower.step([.saved])
+        #expect(follower.replica.holdUpReason == nil)
+        #expect(try rows(follower) == rows(successor))
     }
 
     @Test func `readers whose index does not come are bounded, read nothing old, and keep no command waiting`() throws {

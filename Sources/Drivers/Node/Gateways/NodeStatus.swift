@@ -89,7 +89,7 @@ package struct NodeStatus: StatusGateway {
         let directory = groups.placement.directory.withLock { $0 }
         let down = groupsThatAreDown(directory)
         for (group, view) in groups.views {
-            if let trouble = view.trouble { return trouble }
+            if let trouble = view.trouble ?? view.holdUp { return trouble }
             if view.damage != nil || view.isSplit { return Self.standing(view, group: group).reason }
             guard Self.canServe(view) || down.contains(group) else {
                 return "group \(group) has no leader that may execute commands"
