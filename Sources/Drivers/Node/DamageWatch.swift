@@ -6,8 +6,8 @@ import StateStore
 import Synchronization
 
 /// Knows what was found damaged in this node's files, and says so: in the log once, in the metrics, and to whoever asks
-/// whether the node is ready. What belongs to a group with other members is replaced by one of theirs; the rest stays
-/// until an operator has put it right.
+/// whether the node is ready. What belongs to a group with other members is replaced by one of theirs, and the log
+/// is repaired by the scan; the rest stays until an operator has put it right.
 final class DamageWatch: Sendable {
     /// What a finding is about.
     enum Subject: Hashable, Sendable {

@@ -39,6 +39,8 @@ final class FileScan: Sendable {
     /// Rows of a larger state are not summed up.
     private static let summedBytes: Int64 = 128 << 20
     private static let rowsPerStep = 500
+    /// How long a pass waits for groups to let go of entries that cannot be read. The next one goes on with it.
+    private static let repairSeconds = 30
 
     private let log: any DurableLog
     private let sources: Sources
@@ -120,7 +122,17 @@ final class FileScan: Sendable {
         tell(found, about: .history(group: group))
     }
 
-    private func scanLog() throws { tell(try log.inspect(pause: pause), about: .log) }
+    /// A damaged log is repaired in place (decision 202).
+    private func scanLog() throws {
+        let findings = try log.inspect(pause: pause)
+        tell(findings, about: .log)
+        guard !findings.isEmpty else { return }
+        for _ in 0..<FileScan.repairSeconds {
+            let isSound = try log.repair { try wait(seconds: 0.005) }
+            if isSound { return damages.foundSound(.log) }
+            try wait(seconds: 1)
+        }
+    }
 
     private func tell(_ findings: [String], about subject: DamageWatch.Subject) {
         if findings.isEmpty { return damages.foundSound(subject) }

@@ -140,6 +140,13 @@ package protocol DurableLog: AnyObject, Sendable {
     /// piece with its size; it may take its time, and ends the work by throwing. Answers what is damaged, in words.
     func inspect(pause: (_ bytes: Int) throws -> Void) throws -> [String]
 
+    /// Gets rid of the files that `inspect` has found damaged or missing, beside all other work. Entries that can be
+    /// read are written again; of the others `burden` tells their groups, which have to compact them away. `pause` is
+    /// called between two steps, and ends the work by throwing.
+    ///
+    /// - Returns: whether those files are gone. If not, it is to be called again later.
+    func repair(pause: () throws -> Void) throws -> Bool
+
     /// Finishes what has begun and closes the files. Every later call throws `.closed`.
     func close()
 }

@@ -70,7 +70,7 @@ struct LogTurns {
         case writer(PendingWork)
         /// Only work without waiting threads is queued, which the background thread does.
         case backgroundWriter
-        /// Somebody who closes the log. What is queued is refused then.
+        /// Somebody who takes a step of a repair, or closes the log. What is queued is refused after a close.
         case closer(ThreadSignal)
     }
 

@@ -43,6 +43,27 @@ extension SegmentRaftLog {
         try self.perform(.compact(group, incarnation, through: index, configuration))
     }
 
+    package func repair(pause: () throws -> Void) throws -> Bool {
+        while true {
+            let rest = try self.repairStep()
+            guard rest == .goesOn else { return rest == .done }
+            try pause()
+        }
+    }
+
+    private func repairStep() throws -> SegmentStore.Repair {
+        self.awaitTurn()
+        defer { self.passTurn() }
+        try self.lock.withLock { try self.checkUsable() }
+        do {
+            return try self.store?.repair(self.heads) ?? .waits
+        } catch {
+            let error = RaftLogError(wrapping: error)
+            if error.code != .diskFull { self.fail(error) }
+            throw error
+        }
+    }
+
     package func close() {
         self.awaitTurn()
         let (store, isSound) = self.lock.withLock {

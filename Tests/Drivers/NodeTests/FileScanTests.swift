@@ -101,6 +101,23 @@ import Testing
         #expect(damages.metricsText.contains("thalweg_damage{kind=\"state\"} 0"))
     }
 
+    @Test func `a damaged log is told of once, and repaired while it is open`() async throws {
+        let files = try Files()
+        let (scan, damages) = files.scan()
+        let names = try FileManager.default.contentsOfDirectory(atPath: "\(files.path)/log")
+        let newest = try #require(names.filter { $0.hasSuffix(".log") }.max())
+        try files.flip("log/\(newest)", byte: 100)
+
+        scan.start()
+        try await self.passes(3, of: scan)
+        scan.stop()
+
+        #expect(damages.metricsText.contains("thalweg_damage_findings_total{kind=\"log\"} 1\n"))
+        #expect(damages.trouble == nil)
+        #expect(!FileManager.default.fileExists(atPath: "\(files.path)/log/\(newest)"))
+        #expect(try files.log.groups().count == 40)
+    }
+
     @Test(arguments: [("state/1/0/state.db", "state"), ("history/1/0/0.db", "history")])
     func `a changed bit is told once, has the group repaired, and is forgotten when it is gone`(
         file: String,

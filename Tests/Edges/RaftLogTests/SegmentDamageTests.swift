@@ -207,6 +207,66 @@ struct SegmentDamageTests {
         #expect(findings.count == 1 && findings.allSatisfy { $0.contains("Expected segment 3 of the log") })
     }
 
+    @Test func `an open log that lacks a segment is sound again once its group has let go of what was in it`() throws {
+        // given
+        let disk = SimulatedDisk(DiskImage(files: try Self.files()))
+        let log = try LogFixture.open(on: disk, mustExist: true) { $0.cacheBytes = 0 }
+        disk.delete(Self.name(3))
+        #expect(try log.inspect { _ in }.count == 1)
+        #expect(try log.repair {} == false)
+        let lost = try log.burden(of: .one, maxBytes: .max).damaged
+        #expect(lost > 20 && lost < 90)
+
+        // when
+        try log.compact(.one, incarnation: .first, through: LogIndex(90), configuration: .three)
+
+        // then
+        #expect(try log.repair {})
+        #expect(try log.inspect { _ in }.isEmpty)
+        let restarted = try LogFixture.open(on: SimulatedDisk(disk.afterPowerCut(.losesAll)), mustExist: true)
+        #expect(try restarted.all() == Self.entries(91...100))
+    }
+
+    @Test func `an open log whose newest segment is damaged goes on in another, with all it has promised`() throws {
+        // given
+        let disk = SimulatedDisk()
+        let log = try LogFixture.open(on: disk)
+        try log.createGroup(.one, incarnation: .first, configuration: .three)
+        try log.append(.one(HardState(term: Term(2), vote: NodeID(2), commit: .zero), entries: Self.entries(1...3)))
+        let before = try log.status(of: .one)
+        disk.flipBit(of: Self.name(1), at: 8 * 100)
+        #expect(try log.inspect { _ in }.count == 1)
+
+        // when
+        #expect(try log.repair {})
+
+        // then
+        #expect(try log.inspect { _ in }.isEmpty)
+        let restarted = try LogFixture.open(on: SimulatedDisk(disk.afterPowerCut(.losesAll)), mustExist: true)
+        #expect(try restarted.status(of: .one) == before)
+        #expect(try restarted.all() == Self.entries(1...3))
+    }
+
+    @Test func `a segment that is deleted while it is open is found missing, and loses nothing`() throws {
+        let fixture = try LogFixture()
+        let log = try SegmentRaftLog(
+            path: fixture.folder.path,
+            identity: LogFixture.identity,
+            options: RaftLogOptions(cacheBytes: 0, preallocates: false, segmentBytes: 12 << 10, isSynced: false)
+        )
+        try log.createGroup(.one, incarnation: .first, configuration: .three)
+        for index in 1...60 as ClosedRange<UInt64> {
+            try log.append(.one(HardState(term: Term(1)), entries: Self.entries(index...index)))
+        }
+        try FileManager.default.removeItem(atPath: fixture.folder.path + Self.name(2))
+
+        #expect(try log.inspect { _ in }.count == 1)
+        #expect(try log.repair {})
+
+        log.close()
+        #expect(try fixture.open(mustExist: true).all() == Self.entries(1...60))
+    }
+
     @Test func `a segment that is cut, empty or in the place of another is refused`() throws {
         let files = try Self.files()
         let last = Self.name(files.keys.filter { $0.hasPrefix("/segment-0") }.count)

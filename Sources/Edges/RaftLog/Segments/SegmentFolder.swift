@@ -30,14 +30,17 @@ struct SegmentFolder {
         RaftLogError(.corrupted, "Expected a log in '\(self.folder.path)', but got no segment")
     }
 
+    /// That a segment is gone which must be there.
+    func missingError(_ segment: UInt32) -> RaftLogError {
+        RaftLogError(
+            .corrupted,
+            "Expected segment \(segment) of the log, but there is no file '\(self.path(of: segment))'"
+        )
+    }
+
     /// Opens a segment that must be there.
     func open(_ segment: UInt32) throws -> any StorageFile {
-        guard let file = try self.folder.open(SegmentName.segment(segment)) else {
-            throw RaftLogError(
-                .corrupted,
-                "Expected segment \(segment) of the log, but there is no file '\(self.path(of: segment))'"
-            )
-        }
+        guard let file = try self.folder.open(SegmentName.segment(segment)) else { throw self.missingError(segment) }
         return file
     }
 

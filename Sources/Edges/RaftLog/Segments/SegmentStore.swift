@@ -30,6 +30,8 @@ final class SegmentStore {
     private var index: SegmentIndex
     /// The last entry of each group that could not be read when it was to be moved.
     private var damaged: [GroupID: LogIndex] = [:]
+    /// The newest segment that an inspection has found damaged or missing; zero for none.
+    private var unsound: UInt32 = 0
     private var files: [UInt32: any StorageFile]
 
     /// So many files stay open, and those that somebody reads.
@@ -189,11 +191,16 @@ final class SegmentStore {
         var findings: [String] = []
         var next: UInt32 = 0
         while true {
+            let finding: String?
             do {
                 guard let inspection = try self.inspection(from: &next) else { return findings }
-                if let finding = try inspection.finding(pause) { findings.append(finding) }
+                finding = try inspection.finding(pause)
             } catch let missing as RaftLogError where missing.code == .corrupted {
-                findings.append(missing.description)
+                finding = missing.description
+            }
+            if let finding {
+                findings.append(finding)
+                self.lock.withLock { self.unsound = max(self.unsound, next) }
             }
             next += 1
         }
@@ -205,7 +212,10 @@ final class SegmentStore {
             next = max(next, self.oldest)
             guard next <= self.written.segment else { return nil }
             let end = next == self.written.segment ? self.written.end : nil
-            return SegmentInspection(file: try self.file(of: next), name: self.folder.path(of: next), end: end)
+            let file = try self.file(of: next)
+            // One that is open can still be read when it is deleted. Of the last one the next write finds that.
+            guard end != nil || file.isInPlace() else { throw self.folder.missingError(next) }
+            return SegmentInspection(file: file, name: self.folder.path(of: next), end: end)
         }
     }
 
@@ -265,6 +275,30 @@ final class SegmentStore {
         } else if self.holdsGarbage {
             try self.moveOldest(heads)
         }
+    }
+
+    /// What is left of a repair after one of its steps.
+    enum Repair {
+        case done
+        case goesOn
+        /// For groups to let go of entries that cannot be read (`burden`).
+        case waits
+    }
+
+    /// A step towards a log without the segments that were found damaged. They go as all do, from the oldest on.
+    func repair(_ heads: [GroupID: GroupHead]) throws -> Repair {
+        let unsound = self.lock.withLock { self.unsound }
+        guard self.oldest <= unsound else { return .done }
+        if self.head.number == unsound || self.isHeadFull {
+            try self.makeWay(heads, room: 0)
+        } else if self.isOldestUnused {
+            try self.release()
+        } else {
+            self.damagedSegment = nil
+            try self.moveOldest(heads)
+            if self.damagedSegment != nil { return .waits }
+        }
+        return .goesOn
     }
 
     /// Goes on in a new segment, also when the disk is full, if only the first one is not needed any more, or can be

@@ -7,7 +7,7 @@ extension FaultInjector {
 
     /// Bits flip at random places of one kind of file while the node runs. Proven when the node says so and is sound
     /// again; or when two scans of all its files have found nothing, because what was changed has been written anew or
-    /// belongs to nothing. A log is not repaired: then the node is replaced, as the manual says.
+    /// belongs to nothing. A log may end its node before it is repaired, so there the node is always replaced.
     func flipBits(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let node = targets[0]
         let file = self.flips.next()
