@@ -82,19 +82,24 @@ struct CommandQueue {
         return nil
     }
 
-    /// Takes all client commands out. What follows from the state goes, too: it is found again; and so is what was to
-    /// be quarantined, if that is still so.
-    mutating func removeAllClients() -> [SubmittedRequest] {
+    /// Takes all client commands out, and of the urgent others those that are not to stay.
+    mutating func removeClients(keeping stays: (InternalCommand) -> Bool = { _ in true }) -> [SubmittedRequest] {
         var clients = waiting.removeAll()
-        _ = due.removeAll()
-        _ = continuations.removeAll()
         for item in urgent.removeAll() {
             switch item {
             case .client(let request): clients.append(request)
-            case .scheduled(let command): if command.source == .message { urgent.append(item) }
+            case .scheduled(let command): if stays(command) { urgent.append(item) }
             }
         }
         return clients
+    }
+
+    /// Takes all client commands out. What follows from the state goes, too: it is found again; and so is what was to
+    /// be quarantined, if that is still so.
+    mutating func removeAllClients() -> [SubmittedRequest] {
+        _ = due.removeAll()
+        _ = continuations.removeAll()
+        return removeClients { $0.source == .message }
     }
 }
 
@@ -218,9 +223,8 @@ struct ParkedRequests {
 
     private mutating func removeAll(where isLeaving: (Entry) -> Bool) -> [Entry] {
         var gone: [Entry] = []
-        for (name, list) in entries {
+        for (name, list) in entries where list.contains(where: isLeaving) {
             let kept = list.filter { !isLeaving($0) }
-            guard kept.count != list.count else { continue }
             gone += list.filter(isLeaving)
             entries[name] = kept.isEmpty ? nil : kept
         }
@@ -229,5 +233,5 @@ struct ParkedRequests {
         return gone.map { ($0, $0.id.description) }.sorted { $0.1 < $1.1 }.map(\.0)
     }
 
-    var nextDeadline: WallTime? { entries.values.lazy.compactMap { $0.map(\.until).min() }.min() }
+    var nextDeadline: WallTime? { entries.values.lazy.compactMap { $0.lazy.map(\.until).min() }.min() }
 }
