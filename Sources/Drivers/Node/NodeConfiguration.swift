@@ -38,7 +38,7 @@ package struct NodeConfiguration: Sendable {
     /// What the whole logs of jobs may take on the disk.
     package var jobLogBytes: Int64 = 4 << 30
     /// How fast snapshots are made and fetched for replicas that move.
-    package var moveBytesPerSecond = 8 << 20
+    package var moveBytesPerSecond = 16 << 20
     /// Called when the node cannot go on; it must end the process.
     package var onFailure: @Sendable (String) -> Void
 

@@ -88,7 +88,7 @@ struct ServeCommand: AsyncParsableCommand {
             valueName: "number"
         )
     )
-    var moveRate = 8
+    var moveRate = 16
 
     @Option(
         help: ArgumentHelp(

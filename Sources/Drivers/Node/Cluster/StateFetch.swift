@@ -17,6 +17,8 @@ struct StateFetch {
         var folder: String
     }
 
+    private static let reminderInterval = Duration.milliseconds(SnapshotDeparture.Timing().idle / 8)
+
     let transport: ClusterTransport
     let group: GroupID
     /// Where the files arrive.
@@ -84,6 +86,8 @@ struct StateFetch {
                 "Expected the state of group \(group) from \(wish.atLeast) on, but node \(peer) sent another"
             )
         }
+        let reminder = Task { try await remind(peer, of: offer) }
+        defer { reminder.cancel() }
         let kept = try incoming.prepare(for: offer.manifest)
         let copy = pace?.beginFetching(group, total: offer.manifest.totalBytes, kept: kept)
         defer { copy?.end() }
@@ -104,5 +108,15 @@ struct StateFetch {
             }
         }
         return Result(manifest: offer.manifest, source: peer, folder: incoming.path)
+    }
+
+    /// Asks for the end of a file again and again, until it is canceled. The sender keeps its log only for a snapshot
+    /// that is asked for, and one file, or the check of its rows, may take longer than it waits.
+    private func remind(_ peer: NodeID, of offer: SnapshotOffer) async throws {
+        guard let file = offer.manifest.files.first else { return }
+        while true {
+            try await Task.sleep(for: Self.reminderInterval)
+            _ = try? await transport.fetch(file: file.name, of: offer.id, from: peer, offset: file.byteCount) { _ in }
+        }
     }
 }
