@@ -14,6 +14,8 @@ final class SimulatedMessages {
         var key: Key
         var correlationKey: String
         var mayExpire: Bool
+        /// How many had been acknowledged when it was first sent: those are older for certain.
+        var olderCount: Int
     }
 
     private static let keys = 4
@@ -68,7 +70,7 @@ final class SimulatedMessages {
 
     private func publish(_ correlationKey: String, mayExpire: Bool) {
         self.lastNumber += 1
-        let number = self.lastNumber
+        let (number, olderCount) = (self.lastNumber, self.acknowledged.count)
         let command = Command.publishMessage(
             .init(
                 name: "go",
@@ -82,18 +84,34 @@ final class SimulatedMessages {
                 return self.world.violation("publishing message \(number) came to \(outcome)")
             }
             self.acknowledged.append(
-                Acknowledged(number: number, key: key, correlationKey: correlationKey, mayExpire: mayExpire)
+                Acknowledged(
+                    number: number,
+                    key: key,
+                    correlationKey: correlationKey,
+                    mayExpire: mayExpire,
+                    olderCount: olderCount
+                )
             )
         }
     }
 
     /// Looks at a committed event of any group.
     func note(_ event: Event) {
-        if event.as(MessageSent.self) != nil { self.world.count(.remoteMessage) }
+        if let row = event.as(MessageSent.self)?.row, !row.isHeld, row.messageKey != Key(0) {
+            self.world.count(.remoteMessage)
+        }
         guard let row = event.as(VariableCreated.self)?.row, row.name == Self.variable else { return }
         let number = String(decoding: row.value, as: UTF8.self)
         guard let other = self.takers.updateValue(row.processInstanceKey, forKey: number) else { return }
         self.world.violation("a message is correlated once: \(number) to \(other) and \(row.processInstanceKey)")
+    }
+
+    private func checkOvertakesNone(_ taken: Acknowledged) {
+        for older in self.acknowledged.prefix(taken.olderCount)
+        where older.correlationKey == taken.correlationKey && !older.mayExpire {
+            guard self.takers["\(older.number)"] == nil else { continue }
+            self.world.violation("messages of a key are taken in order: \(taken.number) was, but not \(older.number)")
+        }
     }
 
     /// Every acknowledged message is correlated exactly once, or is in exactly one buffer, or has expired.
@@ -114,6 +132,7 @@ final class SimulatedMessages {
                         + "\(taken) times and is kept \(kept) times"
                 )
             }
+            if taken > 0 { self.checkOvertakesNone(message) }
             let owner = self.world.slots.owner(of: message.correlationKey)
             if copies.count > 1 || copies.contains(where: { $0.key.group != owner }) {
                 self.world.violation("a message is kept by its slot in \(owner): it is there as \(copies.map(\.key))")

@@ -454,7 +454,10 @@ private func fillForGroups(_ state: SQLiteState) throws {
             variables: VariableDocument([.init(name: "a", value: [49])]),
             processID: "p",
             remoteSubscriptionKey: Sample.key(119),
-            awaitingRequest: .gateway(GatewayID(.commands, incarnation: 8), sequence: 9)
+            awaitingRequest: .gateway(GatewayID(.commands, incarnation: 8), sequence: 9),
+            isHeld: true,
+            isCopy: true,
+            keptAfter: Sample.key(109)
         )
     )
     try state.insert(GroupPlacementRecord(group: 3, state: .draining))

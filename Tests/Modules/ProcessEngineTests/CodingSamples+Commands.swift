@@ -116,7 +116,7 @@ extension CodingSamples {
         .receive(.slots(.published(message)), sourceGroup: 2, sequence: 7),
         .receive(
             .message(
-                .init(deliveryKey: key, subscriptionKey: other, messageKey: key, variables: variables, hasMore: true)
+                .init(deliveryKey: key, subscriptionKey: other, messageKey: key, variables: variables)
             ),
             sourceGroup: 1,
             sequence: 3

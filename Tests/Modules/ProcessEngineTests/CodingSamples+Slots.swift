@@ -25,6 +25,7 @@ extension CodingSamples {
     static let slotChanges: [SlotChange] = [
         .message(copiedMessage), .waits(RemoteSubscriptionRecord(subscription), isNew: true), .waitsNoMore(key, slot),
         .lock(slotLock, isHeld: true), .returned(MessageDeliveryRecord(key: key, variables: variables)),
+        .queued(MessageDeliveryRecord(key: key, messageKey: other, isHeld: true, keptAfter: other), isThere: true),
         .receipt(
             RequestAnswered(AnsweredRequest(id: .client("r"), commandHash: 1, receipt: .made(key), answeredAt: 2)),
             slot

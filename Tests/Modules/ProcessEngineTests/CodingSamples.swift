@@ -436,6 +436,7 @@ enum CodingSamples {
             )
         ),
         ("messageArrived", MessageArrived(key)), ("messageReturned", MessageReturned(key: key, processID: "p")),
+        ("keptMessagesWanted", KeptMessagesWanted(key: key)),
     ]
 
     private static let kinds: [(name: String, event: any EventKind)] = [

@@ -66,7 +66,6 @@ import Testing
         #expect(try cluster.groups[1].state.rows(RemoteSubscriptionRecord.self).scan(limit: 9).isEmpty)
     }
 
-    /// Once the bytes set the bound, and once the number.
     @Test(arguments: [(3_000, 1_000), (1 << 20, 2)])
     func `kept messages reach another group in small entries, and are found there`(bytes: Int, count: Int) throws {
         var limits = EngineLimits()

@@ -94,6 +94,13 @@ final class SeveralGroups {
         return !due.isEmpty
     }
 
+    /// Takes the steps that a group has put off, as its leader does.
+    func continueSteps(in group: Int) throws {
+        while let next = try groups[group].state.continuations(after: Key(0), limit: 1).first {
+            try run(.scheduled(.continueSteps(next.key)), in: group)
+        }
+    }
+
     /// Goes on until nothing is due and nothing is on its way.
     func finish() throws {
         for _ in 0..<10_000 {

@@ -132,6 +132,7 @@ private final class RecordedMove {
             try group.state.commit(group.state.position)
             try group.restart(groups.cluster.environment)
         }
+        for group in groups.cluster.groups.indices { try groups.cluster.continueSteps(in: group) }
     }
 
     /// The groups that take themselves for the one that serves the slot.

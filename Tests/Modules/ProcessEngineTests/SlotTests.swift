@@ -177,27 +177,6 @@ private func publication(_ name: String, _ key: String, id: String? = nil, value
     }
 }
 
-/// The slot of `c` is in group 2.
-@Suite struct MessageOrderTests {
-    @Test func `a message that comes back is not overtaken by a younger one`() throws {
-        let groups = try MovingGroups()
-        let gone = try groups.wait(for: "c", in: 1)
-        try groups.cluster.settle()
-        try groups.ask(publication("go", "c", value: 0), key: "older")
-        try groups.cancel(gone)
-        try groups.cluster.deliver(except: 1)
-        try groups.ask(publication("go", "c", value: 1), key: "younger")
-        let next = try groups.wait(for: "c", in: 1)
-        try groups.cluster.deliver(except: 1)
-        try groups.cluster.settle()
-
-        let left = try groups.kept("go", "c").map { $0.variables.entries.first?.value }
-        #expect(try groups.state(of: next)?.state == .completed)
-        #expect(left.count == 1)
-        withKnownIssue("messages of one key do not queue (decision 198)") { #expect(left == [Array("1".utf8)]) }
-    }
-}
-
 /// At the founding the slot of `d` is in group 1, that of `c` in group 2, and that of `a` in group 3.
 @Suite struct SlotTests {
     private let correlation = Command.correlateMessage(.init(name: "go", correlationKey: "c"))

@@ -46,8 +46,10 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         }
     }
 
-    /// See whether a buffered message fits a new subscription.
-    static func resume(_ key: Key, in execution: Execution) throws { try execution.correlateBuffered(key) }
+    /// See whether a buffered message fits a new subscription. The key may also be that of a turn in a queue.
+    static func resume(_ key: Key, in execution: Execution) throws {
+        if try !execution.takeTurn(key) { try execution.correlateBuffered(key) }
+    }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
         try execution.state.subscription(key)?.processInstanceKey

@@ -4,7 +4,7 @@ package import Records
 extension EngineEvents {
     static let deliveries: [any EventKind.Type] = [
         RemoteSubscriptionOpened.self, RemoteSubscriptionClosed.self, MessageSent.self, MessageArrived.self,
-        MessageReturned.self,
+        MessageReturned.self, KeptMessagesWanted.self,
     ]
 }
 
@@ -21,18 +21,37 @@ package struct RemoteSubscriptionClosed: RemovesRow {
     package init(_ key: Key) { self.key = key }
 }
 
+/// A message is on its way, or another row has joined its queue.
 package struct MessageSent: InsertsRow {
     package static let number: UInt64 = 472
     package var row: MessageDeliveryRecord
     package init(_ row: MessageDeliveryRecord) { self.row = row }
 }
 
-/// The other group has said whether somebody was there.
+/// The other group has said whether somebody was there, or another row has left its queue.
 package struct MessageArrived: RemovesRow {
     package typealias Row = MessageDeliveryRecord
     package static let number: UInt64 = 473
     package var key: Key
     package init(_ key: Key) { self.key = key }
+}
+
+/// Somebody has asked for kept messages, and has to wait for the head of the queue.
+package struct KeptMessagesWanted: EventKind, FieldCoded {
+    package static let number: UInt64 = 484
+    package static let blank = Self()
+
+    package var key = Key(0)
+
+    package init(key: Key = Key(0)) { self.key = key }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("messageDeliveryKey", &key)
+    }
+
+    package func apply(to state: any GroupState) throws {
+        try state.rows(MessageDeliveryRecord.self).update(key) { $0.keptAfter = Key(0) }
+    }
 }
 
 /// Nobody of a process has taken a message that was kept: whoever waits next may have it.

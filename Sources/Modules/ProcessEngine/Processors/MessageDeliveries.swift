@@ -32,9 +32,12 @@ extension Execution {
     ///
     /// - Parameter mayTake: false for one that ended the server when it was taken.
     func takeMessage(_ sent: MessageTransfer, from keeper: GroupID, mayTake: Bool) throws {
-        guard mayTake, let subscription = try state.subscription(sent.subscriptionKey),
-            try isRunnable(subscription.processInstanceKey)
-        else { return try tell(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil)) }
+        let known = try state.subscription(sent.subscriptionKey)
+        guard mayTake, let subscription = known, try isRunnable(subscription.processInstanceKey) else {
+            // It asks anew when it is resumed, and must not be sent a younger message before that.
+            if let known, try isSuspended(known) { try known.hasEnded(in: self) }
+            return try tell(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil))
+        }
         let message = MessageRecord(
             key: sent.messageKey,
             name: subscription.messageName,
@@ -47,7 +50,10 @@ extension Execution {
         try trigger(subscription, with: message, tellsSlot: !endsByAnswer)
         let ended: Key? = endsByAnswer ? subscription.key : nil
         try tell(keeper, .messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended))
-        if sent.hasMore { enqueue(.resume(event: MessageEvent.number, subscription.key)) }
+    }
+
+    func isSuspended(_ subscription: SubscriptionRecord) throws -> Bool {
+        try state.processInstance(subscription.processInstanceKey)?.suspendedAt != nil
     }
 
     // MARK: Where the messages are
@@ -64,20 +70,20 @@ extension Execution {
         if isNew { try sendKept(to: record) }
     }
 
-    /// Sends as many kept messages as fit into one entry, and at least one.
+    /// Sends the oldest kept message. The next one follows when that has been taken.
     private func sendKept(to record: RemoteSubscriptionRecord) throws {
         let wanted = SubscriptionRecord(
             messageName: record.messageName,
             correlationKey: record.correlationKey,
             processID: record.processID,
-            isInterrupting: record.isInterrupting,
+            isInterrupting: true,
             tenantID: record.tenantID
         )
-        let (kept, hasMore) = try keptMessages(for: wanted)
-        for (place, message) in kept.enumerated() {
-            try markTaken(message, by: record.processID)
-            try send(message, to: record, for: nil, hasMore: hasMore && place == kept.count - 1)
-        }
+        guard try !waitsForQueue(wanted), let message = try keptMessages(for: wanted).messages.first else { return }
+        try markTaken(message, by: record.processID)
+        var delivery = MessageDeliveryRecord(message, processID: record.processID)
+        delivery.keptAfter = message.key
+        try send(delivery, to: record)
     }
 
     func closeRemote(_ subscription: Key) throws {
@@ -85,52 +91,46 @@ extension Execution {
         try emit(RemoteSubscriptionClosed(known.key))
     }
 
-    private func send(
-        _ message: MessageRecord,
-        to subscription: RemoteSubscriptionRecord,
-        for request: RequestID?,
-        hasMore: Bool = false
-    ) throws {
+    private func send(_ row: MessageDeliveryRecord, to subscription: RemoteSubscriptionRecord) throws {
         guard let target = subscription.subscriptionKey.group else {
             throw ExecutionFault("Expected a subscription with a group, but got \(subscription.subscriptionKey)")
         }
-        let delivery = MessageDeliveryRecord(
-            key: newKey(),
-            messageKey: message.firstKey,
-            messageName: message.name,
-            correlationKey: message.correlationKey,
-            tenantID: message.tenantID,
-            variables: message.variables,
-            processID: subscription.processID,
-            remoteSubscriptionKey: subscription.key,
-            awaitingRequest: request
-        )
-        try emit(MessageSent(delivery))
+        var delivery = row
+        delivery.remoteSubscriptionKey = subscription.key
         let transfer = MessageTransfer(
-            deliveryKey: delivery.key,
+            deliveryKey: try addToQueue(delivery),
             subscriptionKey: subscription.subscriptionKey,
             messageKey: delivery.messageKey,
-            variables: VariableDocument(),
-            hasMore: hasMore
+            variables: VariableDocument()
         )
         try tell(target, .message(transfer))
     }
 
     /// Sends a message to those who wait in other groups, for each process that has not had it.
     ///
+    /// - Parameter queued: processes with a queue, in which it is held instead.
     /// - Returns: the process ids.
     func correlateToOthers(
         _ message: MessageRecord,
         besides reached: [String],
+        queued: [String],
         for request: RequestID?
     ) throws -> [String] {
         var sent: [String] = []
+        func delivery(to processID: String) -> MessageDeliveryRecord? {
+            guard !(reached + sent).contains(where: { $0.hasSameBytes(as: processID) }) else { return nil }
+            sent.append(processID)
+            var row = MessageDeliveryRecord(message, processID: processID)
+            row.awaitingRequest = request
+            return row
+        }
+        for processID in queued {
+            guard var row = delivery(to: processID) else { continue }
+            row.isHeld = true
+            try addToQueue(row)
+        }
         try eachRemote(message, after: Key(0)) { subscription in
-            guard !(reached + sent).contains(where: { $0.hasSameBytes(as: subscription.processID) }) else {
-                return true
-            }
-            sent.append(subscription.processID)
-            try send(message, to: subscription, for: request)
+            if let row = delivery(to: subscription.processID) { try send(row, to: subscription) }
             return true
         }
         return sent
@@ -157,45 +157,83 @@ extension Execution {
     ///
     /// - Parameter mayOffer: false if offering it to somebody else ended the server.
     func messageTaken(_ key: Key, by taker: Key?, ended: Key?, mayOffer: Bool) throws {
-        guard let delivery = try state.rows(MessageDeliveryRecord.self).get(key) else { return }
-        try emit(MessageArrived(key))
-        if let ended { try tellSlot(.waitsNoMore(ended, delivery.message.slot)) }
-        if let taker { return try answerCorrelation(delivery, with: taker) }
-        let refusal = Answer.rejected(.nobodyWaits(for: delivery.message))
-        guard mayOffer else { return try giveUpCorrelation(delivery, answering: refusal) }
-        guard let run = try elsewhere(delivery.message.slot) else { return try offerAgain(delivery) }
-        if let request = delivery.awaitingRequest, try isAwaited(request) {
-            // Nobody has had it, so the whole request can begin anew where the slot is.
-            return try giveUpCorrelation(delivery, answering: .content(Answer.Redirection(to: run.group)))
+        guard let delivery = try state.rows(MessageDeliveryRecord.self).get(key), !delivery.isHeld, delivery.hasMessage
+        else { return }
+        try removeFromQueue(delivery)
+        if let ended { try tellSlot(.waitsNoMore(ended, delivery.slot)) }
+        var rest = delivery
+        if let taker {
+            try answerCorrelation(delivery, with: taker)
+            rest = delivery.turn
+            rest.remoteSubscriptionKey = Key(0)
+        } else if !mayOffer {
+            try giveUpCorrelation(delivery, answering: .rejected(.nobodyWaits(for: delivery.message)))
+            rest = delivery.turn
         }
-        var returned = delivery
-        returned.remoteSubscriptionKey = Key(0)
+        guard try elsewhere(delivery.slot) == nil else { return try returnToSlot(rest) }
+        try takeBack(rest, mayAct: mayOffer)
+    }
+
+    /// Passes on a row that has left its queue after the slot has left this group.
+    func returnToSlot(_ delivery: MessageDeliveryRecord) throws {
+        var returned = delivery.fromBeginning
         returned.awaitingRequest = nil
+        if let request = delivery.awaitingRequest, try isAwaited(request), let run = try elsewhere(delivery.slot) {
+            // Nobody has had it, so the whole request can begin anew where the slot is.
+            try giveUpCorrelation(delivery, answering: .content(Answer.Redirection(to: run.group)))
+            if delivery.isHeld { return }
+            returned = returned.turn
+        }
         try tellSlot(.returned(returned))
     }
 
-    /// A message has found nobody: the next one gets it. Without one it starts an instance, or is kept as before.
-    func offerAgain(_ delivery: MessageDeliveryRecord) throws {
+    /// What has become of a message that was offered to those of one process who wait.
+    enum Offer {
+        case taken
+        case sent
+        case declined
+    }
+
+    /// Gives a message to who waits here, or else sends it to the next who waits elsewhere.
+    func offerToWaiting(_ delivery: MessageDeliveryRecord) throws -> Offer {
         let message = delivery.message
         if let instance = try correlateHere(message, to: delivery.processID) {
-            return try answerCorrelation(delivery, with: instance)
+            try answerCorrelation(delivery, with: instance)
+            return .taken
         }
-        var isSent = false
+        var offer = Offer.declined
         try eachRemote(message, after: delivery.remoteSubscriptionKey) { subscription in
             guard subscription.processID.hasSameBytes(as: delivery.processID) else { return true }
-            try send(message, to: subscription, for: delivery.awaitingRequest)
-            isSent = true
+            try send(delivery, to: subscription)
+            offer = .sent
             return false
         }
-        if isSent { return }
+        return offer
+    }
+
+    /// A message has found nobody, or was held: the next one gets it. Without one it starts an instance, or is kept.
+    ///
+    /// - Returns: the turn that follows; nil if the message is on its way.
+    func offerAgain(_ delivery: MessageDeliveryRecord) throws -> MessageDeliveryRecord? {
+        var turn = delivery.turn
+        switch try offerToWaiting(delivery) {
+        case .taken: return turn
+        case .sent: return nil
+        case .declined: break
+        }
+        let message = delivery.message
         if let instance = try startInstance(of: delivery.processID, with: message) {
-            return try answerCorrelation(delivery, with: instance)
+            try answerCorrelation(delivery, with: instance)
+            return turn
         }
         if let kept = try state.message(publishedAs: message.key) {
             try emit(MessageReturned(key: kept.key, processID: delivery.processID))
             try mirrorMessage(kept)
+            let before = Key(kept.key.rawValue - 1)
+            turn.keptAfter = min(turn.keptAfter ?? before, before)
         }
         try giveUpCorrelation(delivery, answering: .rejected(.nobodyWaits(for: message)))
+        return turn
     }
 
     /// Nobody has taken the message, unless others are still asked.
@@ -236,19 +274,6 @@ extension Execution {
     private func isAwaited(_ request: RequestID) throws -> Bool {
         guard let known = try state.answeredRequest(request) else { return request.lane == .local }
         return known.receipt.correlation?.processInstance == Receipt.undecided
-    }
-}
-
-extension MessageDeliveryRecord {
-    /// As far as it is needed to give it to somebody.
-    fileprivate var message: MessageRecord {
-        MessageRecord(
-            key: messageKey,
-            name: messageName,
-            correlationKey: correlationKey,
-            variables: variables,
-            tenantID: tenantID
-        )
     }
 }
 

@@ -65,9 +65,10 @@ extension Execution {
         )
         var reached: [(processID: String, instance: Key)] = []
         try correlateToStarts(message, &reached)
-        try correlateToWaiting(message, &reached)
-        let processes = reached.map(\.processID)
-        let sent = try correlateToOthers(message, besides: processes, for: reached.isEmpty ? request : nil)
+        let queued = try queuedProcesses(for: message)
+        try correlateToWaiting(message, besides: queued, &reached)
+        let awaiting: RequestID? = reached.isEmpty ? request : nil
+        let sent = try correlateToOthers(message, besides: reached.map(\.processID), queued: queued, for: awaiting)
         guard let first = reached.first else {
             if sent.isEmpty { throw Rejection.nobodyWaits(for: message) }
             transaction.receipt = .correlation(message: message.key, processInstance: Receipt.undecided)
@@ -82,8 +83,10 @@ extension Execution {
     /// - Returns: the ids of the processes that have it, or to which it is on its way.
     private func correlate(_ message: MessageRecord) throws -> [String] {
         var reached: [(processID: String, instance: Key)] = []
-        try correlateToWaiting(message, &reached)
-        let sent = try correlateToOthers(message, besides: reached.map(\.processID), for: nil)
+        try queueBehindKept(message)
+        let queued = try queuedProcesses(for: message)
+        try correlateToWaiting(message, besides: queued, &reached)
+        let sent = try correlateToOthers(message, besides: reached.map(\.processID), queued: queued, for: nil)
         try correlateToStarts(message, besides: sent, &reached)
         return reached.map(\.processID) + sent
     }
@@ -122,6 +125,7 @@ extension Execution {
     private func correlateToWaiting(
         _ message: MessageRecord,
         only processID: String? = nil,
+        besides others: [String] = [],
         _ reached: inout [(processID: String, instance: Key)]
     ) throws {
         let limit = environment.limits.subscriptionsPerMessage
@@ -138,6 +142,7 @@ extension Execution {
             for subscription in waiting
             where !reached.contains(where: { $0.processID.hasSameBytes(as: subscription.processID) }) {
                 if let processID, !processID.hasSameBytes(as: subscription.processID) { continue }
+                if others.contains(where: { $0.hasSameBytes(as: subscription.processID) }) { continue }
                 // An earlier one may have closed it, and a quarantined instance takes nothing.
                 guard try state.subscription(subscription.key) != nil, try isRunnable(subscription.processInstanceKey)
                 else { continue }
@@ -209,7 +214,8 @@ extension Execution {
     /// was published when the process was there to be started by it.
     func startNextBuffered(processID: String, tenantID: String, correlationKey: String) throws {
         guard let latest = try state.latestDefinition(processID: processID, tenantID: tenantID) else { return }
-        let candidates = try state.startSubscriptions(definitionKey: latest.key).flatMap { start in
+        let candidates = try state.startSubscriptions(definitionKey: latest.key).flatMap {
+            start -> [(start: StartSubscriptionRecord, message: MessageRecord)] in
             let wanted = SubscriptionRecord(
                 messageName: start.messageName,
                 correlationKey: correlationKey,
@@ -217,6 +223,7 @@ extension Execution {
                 isInterrupting: true,
                 tenantID: tenantID
             )
+            if try waitsForQueue(wanted) { return [] }
             return try keptMessages(for: wanted, since: start.key).messages.map { (start: start, message: $0) }
         }
         guard let next = candidates.min(by: { $0.message.key < $1.message.key }),
@@ -257,7 +264,7 @@ extension Execution {
         guard let subscription = try state.subscription(key),
             try !instance(subscription.processInstanceKey).isSuspended
         else { return }
-        if try announce(subscription, isNew: true) { return }
+        if try announce(subscription, isNew: true) || waitsForQueue(subscription) { return }
         let (messages, hasMore) = try keptMessages(for: subscription)
         for message in messages {
             try markTaken(message, by: subscription.processID)
@@ -275,16 +282,19 @@ extension Execution {
     /// The messages that a new subscription may take, the oldest first: one if it interrupts, otherwise as many as fit
     /// into one entry, and at least one.
     ///
-    /// - Parameter start: the key of a start event's subscription, which takes nothing that is older.
+    /// - Parameters:
+    ///   - start: the key of a start event's subscription, which takes nothing that is older.
+    ///   - first: for any other, a key up to which the process is known to have had all.
     func keptMessages(
         for subscription: SubscriptionRecord,
-        since start: Key? = nil
+        since start: Key? = nil,
+        after first: Key = Key(0)
     ) throws -> (messages: [MessageRecord], hasMore: Bool) {
         let limit = environment.limits.subscriptionsPerMessage
         // Each may be large.
         let pageSize = min(limit, 32)
         var found: [MessageRecord] = []
-        var (last, bytes) = (start ?? Key(0), 0)
+        var (last, bytes) = (start ?? first, 0)
         // Messages that this process has had stay buffered for others, and must not hide the ones behind them.
         for _ in 0..<(Execution.subscriptionPages * limit / pageSize) {
             let page = try state.messages(

@@ -85,11 +85,6 @@ extension Execution {
             changes.append(change)
             return true
         }
-        func clear(_ slot: Slot, by event: some EventKind) throws -> Bool {
-            guard run.contains(slot) else { return false }
-            try emit(event)
-            return true
-        }
         switch record.phase {
         case .copyingMessages:
             return try visit(MessageRecord.self, &record.cursor, &budget) { row in
@@ -115,6 +110,24 @@ extension Execution {
                 guard let change = row.change else { return false }
                 return send(change)
             }
+        case .copyingDeliveries:
+            return try visit(MessageDeliveryRecord.self, &record.cursor, &budget) { row in
+                guard let change = row.change(isThere: true) else { return false }
+                return send(change)
+            }
+        case .clearingMessages, .clearingRemoteSubscriptions, .clearingRemoteLocks, .clearingDeliveries:
+            return try clearTable(&record, &budget)
+        }
+    }
+
+    private func clearTable(_ record: inout SlotMoveRecord, _ budget: inout Budget) throws -> Bool {
+        let run = record.move.run
+        func clear(_ slot: Slot, by event: some EventKind) throws -> Bool {
+            guard run.contains(slot) else { return false }
+            try emit(event)
+            return true
+        }
+        switch record.phase {
         case .clearingMessages:
             return try visit(MessageRecord.self, &record.cursor, &budget) { row in
                 try clear(row.slot, by: MessageRemoved(row.key))
@@ -127,6 +140,14 @@ extension Execution {
             return try visit(SlotLockRecord.self, &record.cursor, &budget) { row in
                 try clear(row.slot, by: SlotLockRemoved(row.key))
             }
+        case .clearingDeliveries:
+            return try visit(MessageDeliveryRecord.self, &record.cursor, &budget) { row in
+                // A head of this group's own stays until it is over.
+                guard row.isHeld || row.isCopy, try clear(row.slot, by: MessageArrived(row.key)) else { return false }
+                if row.awaitingRequest != nil { try returnToSlot(row) }
+                return true
+            }
+        default: return true
         }
     }
 
@@ -195,6 +216,7 @@ extension Execution {
         case .waitsNoMore(let key, _): try closeRemote(key)
         case .lock(let lock, let isHeld): try keep(lock, isHeld: isHeld)
         case .receipt(let event, _): try keep(event.request)
+        case .queued(let row, let isThere): try keep(row, isThere: isThere)
         // Nothing of it is a row.
         case .returned: break
         }

@@ -126,7 +126,11 @@ extension Execution {
         case .lock(let lock, _):
             let held = try state.processInstance(lock.holder).map { try heldLocks(of: $0) } ?? []
             try tellSlot(.lock(lock, isHeld: held.contains { $0.isSameLock(as: lock) }), mayAct: mayAct)
-        case .message, .waitsNoMore, .receipt, .returned: try tellSlot(change, mayAct: mayAct)
+        case .waitsNoMore(let key, _):
+            // It was said of a suspended instance, which has been resumed.
+            if let subscription = try state.subscription(key), try !isSuspended(subscription) { return }
+            try tellSlot(change, mayAct: mayAct)
+        case .message, .receipt, .returned, .queued: try tellSlot(change, mayAct: mayAct)
         }
     }
 
@@ -148,9 +152,9 @@ extension Execution {
             guard known == event.request.receipt.correlation?.message else { return }
             try keep(event.request)
             try mirror(.receipt(event, slot))
-        case .returned(let delivery): if mayAct { try offerAgain(delivery) }
-        // Only copies bring messages.
-        case .message: break
+        case .returned(let delivery): try takeBack(delivery, mayAct: mayAct)
+        // Only copies bring these.
+        case .message, .queued: break
         }
     }
 }

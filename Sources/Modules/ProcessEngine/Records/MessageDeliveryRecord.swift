@@ -1,9 +1,12 @@
 package import Records
 
 /// A message on its way to somebody in another group, who may not be there any more when it arrives.
+///
+/// The rows of one name, correlation key and process are a queue (decision 198). Its *head* is the message that is on
+/// its way; all others are held. A head without a message is a *turn*: a step is due that gives out the next one.
 package struct MessageDeliveryRecord: Hashable, Sendable {
     package var key = Key(0)
-    /// Of the message, which may be gone by now.
+    /// Of the message, which may be gone by now; 0 for a turn or a copy.
     package var messageKey = Key(0)
     package var messageName = ""
     package var correlationKey = ""
@@ -15,15 +18,77 @@ package struct MessageDeliveryRecord: Hashable, Sendable {
     package var remoteSubscriptionKey = Key(0)
     /// Who wants to know which instance takes it.
     package var awaitingRequest: RequestID?
+    /// Whether it waits behind the head. Kept messages that the process has not had are older than all that are held.
+    package var isHeld = false
+    /// Whether it stands for a head in a group that had the slot before, which will say when that is over.
+    package var isCopy = false
+    /// Of a head: kept messages with greater keys may be due to somebody who waits; nil if none is.
+    package var keptAfter: Key?
+}
+
+extension MessageDeliveryRecord {
+    /// A row of the queue of a process, without a key.
+    init(_ message: MessageRecord, processID: String) {
+        self.init(
+            messageKey: message.firstKey,
+            messageName: message.name,
+            correlationKey: message.correlationKey,
+            tenantID: message.tenantID,
+            variables: message.variables,
+            processID: processID
+        )
+    }
+
+    /// As far as it is needed to give it to somebody.
+    var message: MessageRecord {
+        MessageRecord(
+            key: messageKey,
+            name: messageName,
+            correlationKey: correlationKey,
+            variables: variables,
+            tenantID: tenantID
+        )
+    }
+
+    var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
+    var hasMessage: Bool { messageKey != Key(0) }
+
+    /// The turn that follows it.
+    var turn: MessageDeliveryRecord {
+        var turn = self
+        turn.messageKey = Key(0)
+        turn.variables = VariableDocument()
+        turn.awaitingRequest = nil
+        turn.isHeld = false
+        turn.isCopy = false
+        return turn
+    }
+
+    /// For a group to which the keys of this one say nothing: it looks at all who wait and all that is kept.
+    var fromBeginning: MessageDeliveryRecord {
+        var row = self
+        row.remoteSubscriptionKey = Key(0)
+        row.keptAfter = Key(0)
+        return row
+    }
+
+    /// What the heads of its queue, or the held rows, have in the index `queue`.
+    func queueValues(isHeld: Bool) -> [IndexValue] {
+        [.text(messageName), .text(correlationKey), .text(tenantID), .integer(isHeld ? 1 : 0), .text(processID)]
+    }
 }
 
 extension MessageDeliveryRecord: Record {
     package static let message = Index("message_delivery_message", ["messageKey"])
+    package static let queue = Index(
+        "message_delivery_queue",
+        ["messageName", "correlationKey", "tenantId", "isHeld", "processDefinitionId"]
+    )
     package static let table = Table(
         number: 55,
         name: "message_delivery",
         key: ["messageDeliveryKey"],
-        indexes: [message]
+        indexes: [message, queue]
     )
     package static let blank = MessageDeliveryRecord()
     package var id: Key { key }
@@ -38,6 +103,9 @@ extension MessageDeliveryRecord: Record {
         try visitor.field("processDefinitionId", &processID)
         try visitor.field("remoteSubscriptionKey", &remoteSubscriptionKey)
         try visitor.field("awaitingRequest", &awaitingRequest)
+        try visitor.field("isHeld", &isHeld)
+        try visitor.field("isCopy", &isCopy)
+        try visitor.field("keptAfter", &keptAfter)
     }
 }
 
@@ -45,5 +113,24 @@ extension RecordStore {
     /// Whether a message is on its way to somebody.
     package func isUnderWay(_ message: Key) throws -> Bool {
         try !rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.message, [.key(message)], limit: 1).isEmpty
+    }
+
+    /// The heads of the queues of a message's name and correlation key, by process.
+    func queueHeads(for message: MessageRecord) throws -> [MessageDeliveryRecord] {
+        try rows(MessageDeliveryRecord.self).scan(
+            MessageDeliveryRecord.queue,
+            [.text(message.name), .text(message.correlationKey), .text(message.tenantID), .integer(0)]
+        )
+    }
+
+    /// The head of a row's queue. One whose slot has left and come back has its copy beside it.
+    func queueHeads(of row: MessageDeliveryRecord) throws -> [MessageDeliveryRecord] {
+        try rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.queue, row.queueValues(isHeld: false))
+    }
+
+    /// The oldest message that is held in a row's queue.
+    func firstHeld(behind row: MessageDeliveryRecord) throws -> MessageDeliveryRecord? {
+        let values = row.queueValues(isHeld: true)
+        return try rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.queue, values, limit: 1).first
     }
 }

@@ -9,15 +9,12 @@ package struct MessageTransfer: Hashable, Sendable {
     package var messageKey: Key
     /// Empty in the outbox: the delivery has them.
     package var variables: VariableDocument
-    /// Whether more messages may be kept for the subscription, which then has to ask again.
-    package var hasMore: Bool
 
-    package init(deliveryKey: Key, subscriptionKey: Key, messageKey: Key, variables: VariableDocument, hasMore: Bool) {
+    package init(deliveryKey: Key, subscriptionKey: Key, messageKey: Key, variables: VariableDocument) {
         self.deliveryKey = deliveryKey
         self.subscriptionKey = subscriptionKey
         self.messageKey = messageKey
         self.variables = variables
-        self.hasMore = hasMore
     }
 }
 
@@ -27,7 +24,6 @@ extension MessageTransfer: BinaryCodable {
         writer.write(subscriptionKey)
         writer.write(messageKey)
         writer.write(variables)
-        writer.write(hasMore)
     }
 
     package init(from reader: inout ByteReader) throws {
@@ -35,8 +31,7 @@ extension MessageTransfer: BinaryCodable {
             deliveryKey: try reader.key(),
             subscriptionKey: try reader.key(),
             messageKey: try reader.key(),
-            variables: try reader.variables(),
-            hasMore: try reader.bool()
+            variables: try reader.variables()
         )
     }
 }

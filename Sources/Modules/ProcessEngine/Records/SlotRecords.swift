@@ -34,9 +34,11 @@ package struct SlotMoveRecord: Hashable, Sendable {
         case copyingInstanceLocks = 3
         case copyingRemoteLocks = 4
         case copyingReceipts = 5
-        case clearingMessages = 6
-        case clearingRemoteSubscriptions = 7
-        case clearingRemoteLocks = 8
+        case copyingDeliveries = 6
+        case clearingMessages = 7
+        case clearingRemoteSubscriptions = 8
+        case clearingRemoteLocks = 9
+        case clearingDeliveries = 10
     }
 
     package var id = SlotMoveRecord.only
@@ -50,7 +52,7 @@ package struct SlotMoveRecord: Hashable, Sendable {
     package init(_ move: SlotMove) { self.move = move }
 
     /// Whether the slots are still served here.
-    var isCopying: Bool { phase.rawValue <= Phase.copyingReceipts.rawValue }
+    var isCopying: Bool { phase.rawValue <= Phase.copyingDeliveries.rawValue }
 
     /// Whether the copying has got past a row.
     func hasPassed(_ key: Key, in wanted: Phase) -> Bool {

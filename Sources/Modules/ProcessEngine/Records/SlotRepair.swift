@@ -27,6 +27,38 @@ package struct SlotRepair {
         }
         for (group, _) in ordered { try repair.noteMove(of: group, in: states) }
         for (group, state) in ordered { try repair.mend(state, of: group) }
+        try restartQueues(in: states)
+    }
+
+    /// A queue of messages would wait for ever for an answer that is lost. Its head becomes a turn instead.
+    private static func restartQueues(in states: [GroupID: any GroupState]) throws {
+        let ordered = states.sorted { $0.key < $1.key }
+        // Heads that will be answered, and queues whose slot will hear of their head.
+        var (answered, told) = (Set<Key>(), Set<[IndexValue]>())
+        var heads: [(row: MessageDeliveryRecord, state: any GroupState)] = []
+        for (group, state) in ordered {
+            for record in try state.rows(OutboxRecord.self).scan(limit: .max) {
+                let received = try states[record.targetGroup]?.lastSequence(receivedFrom: group) ?? 0
+                guard record.sequence > received else { continue }
+                switch record.content {
+                case .message(let message): answered.insert(message.deliveryKey)
+                case .messageTaken(let key, _, _): answered.insert(key)
+                case .slots(.change(.returned(let row), _)), .slots(.bounce(.returned(let row), _)):
+                    told.insert(row.queueValues(isHeld: row.isHeld))
+                default: break
+                }
+            }
+            for row in try state.rows(MessageDeliveryRecord.self).scan(limit: .max) where !row.isHeld {
+                heads.append((row, state))
+                if !row.isCopy { told.insert(row.queueValues(isHeld: false)) }
+            }
+        }
+        for (row, state) in heads {
+            let isUntold = row.isCopy && !told.contains(row.queueValues(isHeld: false))
+            guard isUntold || (row.hasMessage && !answered.contains(row.key)) else { continue }
+            try state.rows(MessageDeliveryRecord.self).put(row.turn.fromBeginning)
+            try ContinuationStored(ContinuationRecord(turn: row.key)).apply(to: state)
+        }
     }
 
     private mutating func noteMove(of group: GroupID, in states: [GroupID: any GroupState]) throws {

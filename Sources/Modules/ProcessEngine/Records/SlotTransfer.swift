@@ -30,8 +30,10 @@ package enum SlotChange: Hashable, Sendable {
     case lock(SlotLockRecord, isHeld: Bool)
     /// What a request with an idempotency key came to.
     case receipt(RequestAnswered, Slot)
-    /// A message has found nobody, and the group that sent it has given its slot away since.
+    /// A row has left its queue in a group that has given the slot away since. Its message, if any, has found nobody.
     case returned(MessageDeliveryRecord)
+    /// A row has joined a queue, or has left it.
+    case queued(MessageDeliveryRecord, isThere: Bool)
 
     var slot: Slot {
         switch self {
@@ -39,14 +41,14 @@ package enum SlotChange: Hashable, Sendable {
         case .waits(let subscription, _): subscription.slot
         case .waitsNoMore(_, let slot), .receipt(_, let slot): slot
         case .lock(let lock, _): lock.slot
-        case .returned(let delivery): Slot(of: delivery.correlationKey, tenantID: delivery.tenantID)
+        case .returned(let delivery), .queued(let delivery, _): delivery.slot
         }
     }
 
     var heldBytes: Int {
         switch self {
         case .message(let message): message.variables.heldBytes
-        case .returned(let delivery): delivery.variables.heldBytes
+        case .returned(let delivery), .queued(let delivery, _): delivery.variables.heldBytes
         case .waits, .waitsNoMore, .lock, .receipt: 0
         }
     }
@@ -77,6 +79,11 @@ extension Transfer {
         }
         guard case .slots(.copy(let changes)) = self else { return self }
         let complete = try changes.map { change -> SlotChange in
+            if case .queued(var row, true) = change, row.isHeld {
+                // If it is gone, so is its copy before the hand-over.
+                if let held = try state.rows(MessageDeliveryRecord.self).get(row.key) { row.variables = held.variables }
+                return SlotChange.queued(row, isThere: true)
+            }
             guard case .message(var message) = change else { return change }
             if let kept = try state.message(message.key) {
                 message.variables = kept.variables
@@ -144,6 +151,9 @@ extension SlotChange: BinaryCodable {
             writer.writeCase(4, event)
             slot.write(to: &writer)
         case .returned(let delivery): writer.writeCase(5, delivery)
+        case .queued(let delivery, let isThere):
+            writer.writeCase(6, delivery)
+            writer.write(isThere)
         }
     }
 
@@ -155,7 +165,8 @@ extension SlotChange: BinaryCodable {
         case 3: self = .lock(try SlotLockRecord(from: &reader), isHeld: try reader.bool())
         case 4: self = .receipt(try RequestAnswered(from: &reader), try Slot(from: &reader))
         case 5: self = .returned(try MessageDeliveryRecord(from: &reader))
-        case let other: throw DecodingFailure("Expected a change of a slot of kind 0 to 5, but got \(other)")
+        case 6: self = .queued(try MessageDeliveryRecord(from: &reader), isThere: try reader.bool())
+        case let other: throw DecodingFailure("Expected a change of a slot of kind 0 to 6, but got \(other)")
         }
     }
 }

@@ -1,0 +1,220 @@
+import Identifiers
+import Records
+
+/// One message of a name and correlation key is on its way to a process at a time, so that one which comes back is not
+/// overtaken (decision 198). The order is: the head of the queue, kept messages, held ones.
+extension Execution {
+    // MARK: Joining a queue
+
+    /// The processes for which a new message has to be held; one may be named twice.
+    func queuedProcesses(for message: MessageRecord) throws -> [String] {
+        guard try hasSlots() else { return [] }
+        return try state.queueHeads(for: message).map(\.processID)
+    }
+
+    /// Whether a subscription must not take a kept message now. It gets one in its turn.
+    func waitsForQueue(_ subscription: SubscriptionRecord) throws -> Bool {
+        guard try hasSlots() else { return false }
+        let heads = try state.queueHeads(of: MessageDeliveryRecord(turnOf: subscription))
+        for head in heads where head.keptAfter != Key(0) { try emit(KeptMessagesWanted(key: head.key)) }
+        return !heads.isEmpty
+    }
+
+    /// Who waits here may have asked the slot's former group for kept messages, and not be back yet. Then a queue
+    /// begins, so that these come before the one that has just been published.
+    func queueBehindKept(_ message: MessageRecord) throws {
+        guard let run = try slotTable()?.run(of: message.slot), run.epoch > 0 else { return }
+        let waiting = try state.subscriptions(
+            messageName: message.name,
+            correlationKey: message.correlationKey,
+            tenantID: message.tenantID,
+            after: Key(0),
+            limit: environment.limits.subscriptionsPerMessage
+        )
+        guard !waiting.isEmpty else { return }
+        let values: [IndexValue] = [.text(message.name), .text(message.correlationKey), .text(message.tenantID)]
+        let newest = try state.rows(MessageRecord.self).scan(MessageRecord.name, values, isReversed: true, limit: 2)
+        // A process that has had the one before has had all.
+        guard let before = newest.first(where: { $0.key != message.key }) else { return }
+        for subscription in waiting where !before.isCorrelated(to: subscription.processID) {
+            let turn = MessageDeliveryRecord(turnOf: subscription).fromBeginning
+            if try state.queueHeads(of: turn).isEmpty { try continueQueue(with: turn) }
+        }
+    }
+
+    /// - Returns: the key that the row has got.
+    @discardableResult
+    func addToQueue(_ delivery: MessageDeliveryRecord) throws -> Key {
+        var row = delivery
+        row.key = newKey()
+        try emit(MessageSent(row))
+        try mirrorDelivery(row, isThere: true)
+        return row.key
+    }
+
+    func removeFromQueue(_ row: MessageDeliveryRecord) throws {
+        try emit(MessageArrived(row.key))
+        try mirrorDelivery(row, isThere: false)
+    }
+
+    // MARK: Going on
+
+    /// A row has left its queue, here or in a group that had the slot before. Its message, if any, has found nobody.
+    ///
+    /// - Parameter mayAct: false if this ended the server. Then the message is given up, and the queue goes on later.
+    func takeBack(_ delivery: MessageDeliveryRecord, mayAct: Bool) throws {
+        var row = delivery
+        if row.isHeld {
+            guard mayAct else { return }
+            guard try state.queueHeads(of: row).isEmpty else {
+                try addToQueue(row)
+                return
+            }
+            row.isHeld = false
+        }
+        for head in try state.queueHeads(of: row) where head.isCopy {
+            try removeFromQueue(head)
+            row = row.fromBeginning
+        }
+        guard mayAct else { return try continueQueue(with: row.turn, isPutOff: true) }
+        guard row.hasMessage else { return try continueQueue(with: row) }
+        if let turn = try offerAgain(row) { try continueQueue(with: turn) }
+    }
+
+    /// Has a step give out the next message, if there may be one. Steps keep an entry small however long the queue is.
+    private func continueQueue(with turn: MessageDeliveryRecord, isPutOff: Bool = false) throws {
+        if try state.firstHeld(behind: turn) == nil {
+            guard let after = turn.keptAfter else { return }
+            let kept = try state.messages(
+                name: turn.messageName,
+                correlationKey: turn.correlationKey,
+                tenantID: turn.tenantID,
+                after: after,
+                limit: 1
+            )
+            if kept.isEmpty { return }
+        }
+        let key = try addToQueue(turn)
+        if isPutOff {
+            try emit(ContinuationStored(ContinuationRecord(turn: key)))
+        } else {
+            enqueue(.resume(event: MessageEvent.number, key))
+        }
+    }
+
+    /// Gives out the next message of a queue.
+    ///
+    /// - Returns: false if the key is not that of a turn.
+    func takeTurn(_ key: Key) throws -> Bool {
+        guard try hasSlots(), var turn = try state.rows(MessageDeliveryRecord.self).get(key) else { return false }
+        try removeFromQueue(turn)
+        if try elsewhere(turn.slot) != nil {
+            try returnToSlot(turn)
+        } else if try state.queueHeads(of: turn).contains(where: \.isCopy) {
+            try takeBack(turn, mayAct: true)
+        } else if try !waitsForQueue(turn.waiter), try !giveOutKept(&turn) {
+            try giveOutHeld(turn)
+        }
+        return true
+    }
+
+    /// - Returns: whether somebody who waits has got one, or will be asked.
+    private func giveOutKept(_ turn: inout MessageDeliveryRecord) throws -> Bool {
+        guard let after = turn.keptAfter else { return false }
+        guard let kept = try keptMessages(for: turn.waiter, after: after).messages.first else {
+            turn.keptAfter = nil
+            return false
+        }
+        var delivery = MessageDeliveryRecord(kept, processID: turn.processID)
+        delivery.remoteSubscriptionKey = turn.remoteSubscriptionKey
+        delivery.keptAfter = kept.key
+        let offer = try offerToWaiting(delivery)
+        guard offer != .declined else {
+            turn.keptAfter = Key(kept.key.rawValue - 1)
+            // A lock may have been released meanwhile.
+            try startNextBuffered(
+                processID: turn.processID,
+                tenantID: turn.tenantID,
+                correlationKey: turn.correlationKey
+            )
+            return false
+        }
+        try markTaken(kept, by: turn.processID)
+        if offer == .taken { try continueQueue(with: delivery.turn) }
+        return true
+    }
+
+    /// A held message is offered even if it has expired since: it came in time.
+    private func giveOutHeld(_ turn: MessageDeliveryRecord) throws {
+        guard var held = try state.firstHeld(behind: turn) else { return }
+        try removeFromQueue(held)
+        held.isHeld = false
+        held.remoteSubscriptionKey = turn.remoteSubscriptionKey
+        held.keptAfter = turn.keptAfter
+        if let next = try offerAgain(held) { try continueQueue(with: next) }
+    }
+
+    // MARK: While the slot moves
+
+    private func mirrorDelivery(_ row: MessageDeliveryRecord, isThere: Bool) throws {
+        guard try copyingMove(of: row.slot) != nil, let change = row.change(isThere: isThere) else { return }
+        if row.isHeld { try mirror(change, row: (row.key, .copyingDeliveries)) } else { try mirror(change) }
+    }
+
+    /// Adds or removes the copy of a row. Held ones arrive oldest first.
+    func keep(_ row: MessageDeliveryRecord, isThere: Bool) throws {
+        let known: MessageDeliveryRecord?
+        if row.isHeld {
+            known = try state.rows(MessageDeliveryRecord.self)
+                .scan(MessageDeliveryRecord.message, [.key(row.messageKey)])
+                .first { $0.isHeld && $0.processID.hasSameBytes(as: row.processID) }
+        } else {
+            known = try state.queueHeads(of: row).first { $0.isCopy }
+        }
+        if let known {
+            if !isThere { try removeFromQueue(known) }
+        } else if isThere {
+            try addToQueue(row)
+        }
+    }
+}
+
+extension MessageDeliveryRecord {
+    fileprivate init(turnOf subscription: SubscriptionRecord) {
+        self.init(
+            messageName: subscription.messageName,
+            correlationKey: subscription.correlationKey,
+            tenantID: subscription.tenantID,
+            processID: subscription.processID
+        )
+    }
+
+    /// Somebody of its process who wants one message.
+    fileprivate var waiter: SubscriptionRecord {
+        SubscriptionRecord(
+            messageName: messageName,
+            correlationKey: correlationKey,
+            processID: processID,
+            isInterrupting: true,
+            tenantID: tenantID
+        )
+    }
+
+    /// What the group that gets its slot is told. Nil for a held correlation: that is answered where it was asked.
+    func change(isThere: Bool) -> SlotChange? {
+        guard isHeld else {
+            var head = turn.fromBeginning
+            head.isCopy = true
+            return .queued(head, isThere: isThere)
+        }
+        guard awaitingRequest == nil else { return nil }
+        var row = self
+        row.variables = VariableDocument()
+        return .queued(row, isThere: isThere)
+    }
+}
+
+extension ContinuationRecord {
+    /// Takes a turn in a queue of messages, under the turn's own key.
+    init(turn key: Key) { self.init(key: key, steps: [.resume(event: MessageEvent.number, key)]) }
+}
