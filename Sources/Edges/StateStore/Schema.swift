@@ -23,7 +23,7 @@ import Records
 /// the node, only their sum is common (`StateDigest`).
 package enum Schema {
     /// The level written into a new database (`PRAGMA user_version`).
-    package static let level: Int64 = 19
+    package static let level: Int64 = 20
 
     /// The file format's mark (`PRAGMA application_id`): "ThSt".
     package static let applicationID: Int64 = 0x5468_5374
