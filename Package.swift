@@ -44,6 +44,20 @@ let swiftProtobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: 
 let unixSignals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
 let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
 
+extension Target {
+    /// The tests in a folder below `Tests`, which gives them their name.
+    @MainActor static func tests(_ folder: String, of dependencies: [Dependency] = [], exclude: [String] = []) -> Target
+    {
+        .testTarget(
+            name: String(folder.split(separator: "/")[1]),
+            dependencies: dependencies,
+            path: "Tests/\(folder)",
+            exclude: exclude,
+            swiftSettings: settings
+        )
+    }
+}
+
 let package = Package(
     name: "thalweg",
     products: [.executable(name: "thalweg", targets: ["thalweg"])],
@@ -440,215 +454,105 @@ let package = Package(
         ),
 
         // Tests.
-        .testTarget(name: "ArchitectureTests", path: "Tests/Whole/ArchitectureTests", swiftSettings: settings),
-        .testTarget(
-            name: "BackupCoreTests",
-            dependencies: ["BackupCore", "Identifiers", "Randomness"],
-            path: "Tests/Cores/BackupCoreTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "ProcessEngineTests",
-            dependencies: [
+        .tests("Whole/ArchitectureTests"),
+        .tests("Cores/BackupCoreTests", of: ["BackupCore", "Identifiers", "Randomness"]),
+        .tests(
+            "Modules/ProcessEngineTests",
+            of: [
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers",
                 "Identity", "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite",
                 "Schedules", "StateStore", "Objects",
             ],
-            path: "Tests/Modules/ProcessEngineTests",
-            exclude: ["Golden", "Models"],
-            swiftSettings: settings
+            exclude: ["Golden", "Models"]
         ),
-        .testTarget(
-            name: "BPMNParsingTests",
-            dependencies: ["BPMNModel", "BPMNParsing", "Randomness"],
-            path: "Tests/Edges/BPMNParsingTests",
-            exclude: ["Models"],
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "BundlesTests",
-            dependencies: ["BPMNParsing", "Bundles"],
-            path: "Tests/Edges/BundlesTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "NodeSimulationTests",
-            dependencies: ["Identifiers", "NodeSimulation", "Simulation"],
-            path: "Tests/Kits/NodeSimulationTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "ReplicaCoreTests",
-            dependencies: [
+        .tests("Edges/BPMNParsingTests", of: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
+        .tests("Edges/BundlesTests", of: ["BPMNParsing", "Bundles"]),
+        .tests("Kits/NodeSimulationTests", of: ["Identifiers", "NodeSimulation", "Simulation"]),
+        .tests(
+            "Cores/ReplicaCoreTests",
+            of: [
                 "BPMNModel", "BPMNParsing", "ClusterState", "Compression", "Identifiers", "InstalledModules",
                 "Outcomes", "PlainState", "ProcessEngine", "RaftCore", "Randomness", "Records", "ReplicaCore", "SQLite",
                 "StateMachine", "StateStore",
             ],
-            path: "Tests/Cores/ReplicaCoreTests",
-            exclude: ["Traces"],
-            swiftSettings: settings
+            exclude: ["Traces"]
         ),
-        .testTarget(
-            name: "HTTPAPITests",
-            dependencies: [
+        .tests(
+            "Edges/HTTPAPITests",
+            of: [
                 "Comparison", "Compression", "Gateway", "HTTPAPI", "Identifiers", "Identity", "JSON", "Outcomes",
                 "ProcessEngine", "Randomness", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
                 .product(name: "HummingbirdTesting", package: "hummingbird"),
-            ],
-            path: "Tests/Edges/HTTPAPITests",
-            swiftSettings: settings
+            ]
         ),
-        .testTarget(
-            name: "FuzzTests",
-            dependencies: [
+        .tests(
+            "Whole/FuzzTests",
+            of: [
                 "Authentication", "BuiltInJobs", "Bundles", "Compression", "Identity",
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL",
                 "HTTPAPI", "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
                 "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
             ],
-            path: "Tests/Whole/FuzzTests",
-            exclude: ["Findings"],
-            swiftSettings: settings
+            exclude: ["Findings"]
         ),
-        .testTarget(
-            name: "DrillsTests",
-            dependencies: ["Drills", "JSON", "ProcessKit", "Randomness"],
-            path: "Tests/Tools/DrillsTests",
-            swiftSettings: settings
+        .tests("Tools/DrillsTests", of: ["Drills", "JSON", "ProcessKit", "Randomness"]),
+        .tests("Edges/AuthenticationTests", of: ["Authentication", "Hashing"]),
+        .tests(
+            "Modules/IdentityModuleTests",
+            of: ["Identifiers", "Identity", "InstalledModules", "PlainState", "Records", "StateMachine"]
         ),
-        .testTarget(
-            name: "AuthenticationTests",
-            dependencies: ["Authentication", "Hashing"],
-            path: "Tests/Edges/AuthenticationTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "IdentityModuleTests",
-            dependencies: ["Identifiers", "Identity", "InstalledModules", "PlainState", "Records", "StateMachine"],
-            path: "Tests/Modules/IdentityModuleTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "SchedulesTests",
-            dependencies: [
+        .tests(
+            "Modules/SchedulesTests",
+            of: [
                 "FEEL", "Hashing", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Schedules",
                 "StateMachine",
-            ],
-            path: "Tests/Modules/SchedulesTests",
-            swiftSettings: settings
+            ]
         ),
-        .testTarget(
-            name: "ObjectsTests",
-            dependencies: ["Identifiers", "JSON", "Objects", "PlainState", "Randomness", "Records", "StateMachine"],
-            path: "Tests/Modules/ObjectsTests",
-            swiftSettings: settings
+        .tests(
+            "Modules/ObjectsTests",
+            of: ["Identifiers", "JSON", "Objects", "PlainState", "Randomness", "Records", "StateMachine"]
         ),
-        .testTarget(
-            name: "HealthTests",
-            dependencies: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"],
-            path: "Tests/Cores/HealthTests",
-            swiftSettings: settings
+        .tests(
+            "Cores/HealthTests",
+            of: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"]
         ),
-        .testTarget(
-            name: "BuiltInJobsTests",
-            dependencies: ["BuiltInJobs", "Compression", "FEEL", "JSON", "ProcessKit"],
-            path: "Tests/Edges/BuiltInJobsTests",
-            exclude: ["shop.py"],
-            swiftSettings: settings
+        .tests(
+            "Edges/BuiltInJobsTests",
+            of: ["BuiltInJobs", "Compression", "FEEL", "JSON", "ProcessKit"],
+            exclude: ["shop.py"]
         ),
-        .testTarget(
-            name: "ChannelsTests",
-            dependencies: ["Channels", "Health"],
-            path: "Tests/Edges/ChannelsTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "JSONTests",
-            dependencies: ["JSON", "Randomness"],
-            path: "Tests/Cores/JSONTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "LinearizabilityTests",
-            dependencies: ["Linearizability", "Randomness"],
-            path: "Tests/Kits/LinearizabilityTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "NodeTests",
-            dependencies: [
+        .tests("Edges/ChannelsTests", of: ["Channels", "Health"]),
+        .tests("Cores/JSONTests", of: ["JSON", "Randomness"]),
+        .tests("Kits/LinearizabilityTests", of: ["Linearizability", "Randomness"]),
+        .tests(
+            "Drivers/NodeTests",
+            of: [
                 "Comparison", "Gateway", "Identifiers", "Node", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
                 "Records", "ReplicaCore", "StateStore", logging,
-            ],
-            path: "Tests/Drivers/NodeTests",
-            swiftSettings: settings
+            ]
         ),
-        .testTarget(
-            name: "RaftLogTests",
-            dependencies: [
+        .tests(
+            "Edges/RaftLogTests",
+            of: [
                 "Checksum", "Identifiers", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
                 "SimulatedDisk", "StateStore",
-            ],
-            path: "Tests/Edges/RaftLogTests",
-            swiftSettings: settings
+            ]
         ),
-        .testTarget(
-            name: "SimulatedDiskTests",
-            dependencies: ["SQLite", "SimulatedDisk", "StorageFiles"],
-            path: "Tests/Kits/SimulatedDiskTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "ThalwegBenchTests",
-            dependencies: ["JSON", "ProcessKit", "thalweg-bench"],
-            path: "Tests/Tools/ThalwegBenchTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "ClusterTransportTests",
-            dependencies: [
+        .tests("Kits/SimulatedDiskTests", of: ["SQLite", "SimulatedDisk", "StorageFiles"]),
+        .tests("Tools/ThalwegBenchTests", of: ["JSON", "ProcessKit", "thalweg-bench"]),
+        .tests(
+            "Edges/ClusterTransportTests",
+            of: [
                 "CLibuv", "COpenSSL", "Checksum", "ClusterTransport", "Identifiers", "RaftCore", "Randomness", logging,
                 swiftProtobuf,
-            ],
-            path: "Tests/Edges/ClusterTransportTests",
-            swiftSettings: settings
+            ]
         ),
-        .testTarget(
-            name: "ComparisonTests",
-            dependencies: ["Comparison", "Identifiers", "ProcessEngine", "Records"],
-            path: "Tests/Cores/ComparisonTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "RaftCoreTests",
-            dependencies: ["Identifiers", "RaftCore", "Randomness"],
-            path: "Tests/Cores/RaftCoreTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "ProcessKitTests",
-            dependencies: ["JSON", "ProcessKit"],
-            path: "Tests/Kits/ProcessKitTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "RandomnessTests",
-            dependencies: ["Randomness"],
-            path: "Tests/Cores/RandomnessTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "SimulationTests",
-            dependencies: ["Identifiers", "RaftCore", "Simulation"],
-            path: "Tests/Kits/SimulationTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "SQLiteTests",
-            dependencies: ["SQLite"],
-            path: "Tests/Edges/SQLiteTests",
-            swiftSettings: settings
-        ),
+        .tests("Cores/ComparisonTests", of: ["Comparison", "Identifiers", "ProcessEngine", "Records"]),
+        .tests("Cores/RaftCoreTests", of: ["Identifiers", "RaftCore", "Randomness"]),
+        .tests("Kits/ProcessKitTests", of: ["JSON", "ProcessKit"]),
+        .tests("Cores/RandomnessTests", of: ["Randomness"]),
+        .tests("Kits/SimulationTests", of: ["Identifiers", "RaftCore", "Simulation"]),
+        .tests("Edges/SQLiteTests", of: ["SQLite"]),
         .testTarget(
             name: "EndToEndTests",
             // The executable is run by the tests, as a process.
@@ -660,35 +564,21 @@ let package = Package(
             exclude: ["Models", "Python", "Scripts"],
             swiftSettings: settings
         ),
-        .testTarget(
-            name: "FEELTests",
-            dependencies: ["FEEL", "Randomness"],
-            path: "Tests/Cores/FEELTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "StateStoreTests",
-            dependencies: [
+        .tests("Cores/FEELTests", of: ["FEEL", "Randomness"]),
+        .tests(
+            "Edges/StateStoreTests",
+            of: [
                 "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "PlainState",
                 "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules", "SimulatedDisk",
                 "StateStore", "Objects",
-            ],
-            path: "Tests/Edges/StateStoreTests",
-            swiftSettings: settings
+            ]
         ),
-        .testTarget(
-            name: "ClusterCertificatesTests",
-            dependencies: ["ClusterCertificates"],
-            path: "Tests/Edges/ClusterCertificatesTests",
-            swiftSettings: settings
-        ),
-        .testTarget(
-            name: "CommandLineClientTests",
-            dependencies: [
+        .tests("Edges/ClusterCertificatesTests", of: ["ClusterCertificates"]),
+        .tests(
+            "Edges/CommandLineClientTests",
+            of: [
                 "ClusterCertificates", "CommandLineClient", "JSON", argumentParser, nioCore, nioHTTP1, nioPosix,
-            ],
-            path: "Tests/Edges/CommandLineClientTests",
-            swiftSettings: settings
+            ]
         ),
     ]
 )

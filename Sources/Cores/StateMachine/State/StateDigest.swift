@@ -10,7 +10,7 @@ package struct StateDigest: Hashable, Sendable {
     package var low: UInt64
 
     /// What this program computes.
-    package static let currentVersion: UInt8 = 8
+    package static let currentVersion: UInt8 = 9
     /// Bytes of the stored form.
     package static let byteCount = 17
 
