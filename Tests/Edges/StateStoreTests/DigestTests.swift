@@ -28,7 +28,7 @@ import Testing
         try state.commit(Sample.position(1))
 
         // Another value here means that nodes of two versions would accuse each other.
-        #expect(state.digest.description == "8:c72f0de92ea724a42c03939e22050ac4")
+        #expect(state.digest.description == "9:2c8e691d767171ae3ffba208c1cceee1")
     }
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
