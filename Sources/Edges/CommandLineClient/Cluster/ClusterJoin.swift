@@ -77,10 +77,10 @@ extension CommonOptions {
     private static func learnerText(_ wish: ClusterJoin, _ view: ClusterView, start: String, at server: String)
         -> String
     {
-        let text = "node \(wish.node) is a learner now. Start it with: \(start)"
-        let replicas = instanceGroups(view) > 1 ? "\nIt will be given voting replicas of groups either way." : ""
-        guard !wish.isStandby, wish.replaces.isEmpty else { return text + replicas }
-        return "\(text), then give it its vote with: thalweg cluster promote \(wish.node) --server \(server)\(replicas)"
+        let replicas = instanceGroups(view) > 1 ? " in group 0; it will be given voting replicas of other groups" : ""
+        let text = "node \(wish.node) is a learner now\(replicas). Start it with: \(start)"
+        guard !wish.isStandby, wish.replaces.isEmpty else { return text }
+        return "\(text), then give it its vote with: thalweg cluster promote \(wish.node) --server \(server)"
     }
 
     /// Removes the lost members before the new one joins: a dead voter among more voters only raises the quorum.
