@@ -124,6 +124,23 @@ import Testing
         #expect(try left(in: groups) == Array(1..<24))
     }
 
+    @Test func `a stored turn that has ended the server is quarantined`() throws {
+        var limits = EngineLimits()
+        limits.stepsPerCommand = 16
+        let groups = try withMessageOnItsWay(limits: limits)
+        for value in 1..<24 { try publish(value, in: groups) }
+        try groups.cluster.settle()
+        let keeper = groups.cluster.groups[2]
+        let stored = try #require(try keeper.state.continuations(after: Key(0), limit: 1).first)
+
+        let mark = ExecutionMark(kind: .continuation, id: stored.key.rawValue)
+        let command = try #require(try keeper.machine.quarantine(mark, reason: "It traps.", in: keeper.state))
+        try groups.cluster.run(.scheduled(command), in: 2)
+
+        #expect(throws: Rejection.self) { try groups.cluster.continueSteps(in: 2) }
+        #expect(try !groups.rows(MessageDeliveryRecord.self).isEmpty)
+    }
+
     @Test func `a message that a suspended instance has refused comes first when that is resumed`() throws {
         let groups = try MovingGroups()
         let waiting = try groups.wait(for: "c", in: 1)

@@ -17,6 +17,8 @@ package enum QuarantineSubject: Hashable, Sendable {
     case transfer(sourceGroup: GroupID, sequence: Int64)
     /// The end of a buffered message: it stays.
     case messageExpiry(Key)
+    /// Stored steps of no instance, such as a turn in a queue of messages: they wait.
+    case continuation(Key)
 
     /// The text under which it is kept.
     package var text: String {
@@ -28,6 +30,7 @@ package enum QuarantineSubject: Hashable, Sendable {
         case .activation(let type): QuarantineSubject.text(ofActivation: type)
         case .transfer(let group, let sequence): QuarantineSubject.text(ofTransfer: sequence, from: group)
         case .messageExpiry(let key): QuarantineSubject.text(ofExpiry: key)
+        case .continuation(let key): "continuation:\(key)"
         }
     }
 
@@ -77,6 +80,9 @@ extension QuarantineSubject: PackedValue {
         case .messageExpiry(let key):
             writer.write(UInt8(6))
             writer.write(key)
+        case .continuation(let key):
+            writer.write(UInt8(7))
+            writer.write(key)
         }
     }
 
@@ -89,7 +95,8 @@ extension QuarantineSubject: PackedValue {
         case 4: self = .activation(type: try reader.string())
         case 5: self = .transfer(sourceGroup: try reader.group(), sequence: try reader.int64())
         case 6: self = .messageExpiry(try reader.key())
-        case let other: throw DecodingFailure("Expected a subject of kind 0 to 6, but got \(other)")
+        case 7: self = .continuation(try reader.key())
+        case let other: throw DecodingFailure("Expected a subject of kind 0 to 7, but got \(other)")
         }
     }
 }

@@ -150,8 +150,10 @@ package final class Engine: ModuleRuntime {
             }
             return .instance(instance, elementInstance: element)
         case .continuation:
+            guard let root = try state.continuation(key)?.rootInstanceKey else { return nil }
+            if root == Key(0) { return .continuation(key) }
             // Whichever instance of the tree it was, the others' steps are in it, too.
-            return try state.continuation(key).map { .tree($0.rootInstanceKey) }
+            return .tree(root)
         default: return nil
         }
     }

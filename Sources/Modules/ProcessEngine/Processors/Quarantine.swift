@@ -13,6 +13,7 @@ extension Execution {
         case .command: record.liftedBy = try occasion(of: mark)
         case .activation: break
         case .messageExpiry(let key): guard try state.message(key) != nil else { return }
+        case .continuation(let key): guard try state.continuation(key) != nil else { return }
         case .transfer(let group, let sequence):
             guard try state.lastSequence(receivedFrom: group) < sequence else { return }
         case .startTimer(let key):
@@ -49,6 +50,7 @@ extension Execution {
         case .activation(let type): return "the activation of jobs of type '\(type)'"
         case .transfer(let group, let sequence): return "transfer \(sequence) of group \(group)"
         case .messageExpiry(let key): return "the end of the buffered message \(key)"
+        case .continuation(let key): return "the steps \(key), which hand out messages or signals"
         case .command(let hash):
             switch mark.kind {
             case .start: return "this start of process '\(try processID(of: mark) ?? mark.name)'"

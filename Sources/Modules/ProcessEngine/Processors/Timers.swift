@@ -82,6 +82,9 @@ extension Execution {
     /// Goes on with a chain that was too long for one command.
     func continueSteps(_ key: Key) throws {
         guard let record = try state.continuation(key) else { return }
+        if let found = quarantine(under: QuarantineSubject.continuation(key).text) {
+            throw Rejection(.invalidState, "Expected steps that may go on, but they are quarantined: \(found.reason)")
+        }
         if record.payerKey != Key(0) { transaction.payer = .tree(record.payerKey) }
         try emit(ContinuationRemoved(key))
         for step in record.steps { enqueue(step) }
