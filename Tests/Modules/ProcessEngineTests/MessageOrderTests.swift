@@ -105,6 +105,74 @@ import Testing
         #expect(try groups.rows(MessageDeliveryRecord.self).isEmpty)
     }
 
+    /// An instance in group 1 that waits again after each message.
+    private func looping(stepsPerCommand: Int = 500) throws -> (groups: MovingGroups, instance: Key) {
+        var limits = EngineLimits()
+        limits.stepsPerCommand = stepsPerCommand
+        let groups = try MovingGroups(models: "service-task", limits: limits)
+        let model = try EngineHarness.resource("receive")
+        let text = String(decoding: model.content, as: UTF8.self)
+            .replacing("<bpmn:endEvent id=\"end\"/>", with: "<bpmn:task id=\"again\"/>")
+            .replacing(
+                "targetRef=\"end\"/>",
+                with: "targetRef=\"again\"/><bpmn:sequenceFlow id=\"back\" sourceRef=\"again\" targetRef=\"wait\"/>"
+            )
+        let resource = DeploymentResource(name: model.name, content: Array(text.utf8))
+        try groups.cluster.send(.deploy(resources: [resource], tenantID: defaultTenantID), to: 0)
+        try groups.cluster.settle()
+        let instance = try groups.wait(for: "c", in: 1)
+        try groups.cluster.continueSteps(in: 1)
+        try groups.cluster.settle()
+        return (groups, instance)
+    }
+
+    @Test func `an instance that loops in another group gets held messages that have no time to live`() throws {
+        let (groups, instance) = try looping()
+        for value in 0..<3 { try publish(value, lasting: 0, in: groups) }
+        let correlation = Command.correlateMessage(.init(name: "go", correlationKey: "c"))
+        #expect(try groups.ask(correlation, key: "late", at: 2) == nil)
+        try groups.cluster.settle()
+
+        let messages = try groups.rows(CorrelatedSubscriptionRecord.self).map(\.messageKey)
+        let answer = try groups.ask(correlation, key: "late", at: 2)
+        #expect(messages.count == 4)
+        #expect(messages == messages.sorted())
+        #expect(answer?.correlation?.processInstanceKey == instance)
+        #expect(try groups.rows(MessageDeliveryRecord.self).isEmpty)
+    }
+
+    @Test func `the slot hears that a message was taken though the steps of its instance are put off`() throws {
+        let (groups, _) = try looping(stepsPerCommand: 1)
+        try publish(0, in: groups)
+        try groups.cluster.settle()
+
+        #expect(try !groups.rows(ContinuationRecord.self).isEmpty)
+        #expect(try groups.rows(MessageDeliveryRecord.self).isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    func `a full queue refuses messages until it has room again`(isMoved: Bool) throws {
+        var limits = EngineLimits()
+        limits.heldMessages = 3
+        let groups = try withMessageOnItsWay(limits: limits)
+        for value in 1...3 { try publish(value, in: groups) }
+        if isMoved {
+            try groups.beginMove(of: "c", to: 3)
+            try groups.cluster.deliver(except: 1)
+        }
+        let owner = try groups.owner("c")
+        let correlation = Command.correlateMessage(.init(name: "go", correlationKey: "c"))
+
+        #expect(throws: Rejection.self) { try publish(4, in: groups) }
+        #expect(throws: Rejection.self) { try groups.ask(correlation, key: "late", at: owner) }
+        try publish(5, "other", in: groups)
+        try groups.cluster.settle()
+        #expect(try left(in: groups) == [0, 1, 2, 3])
+
+        try publish(4, in: groups)
+        #expect(try left(in: groups) == [0, 1, 2, 3, 4])
+    }
+
     @Test func `a long queue is worked off in several entries, in its order`() throws {
         var limits = EngineLimits()
         limits.stepsPerCommand = 16

@@ -39,6 +39,8 @@ package struct EngineLimits: Hashable, Sendable {
     package var conditionsPerStep = 250
     /// Subscriptions that one message reaches at most.
     package var subscriptionsPerMessage = 1_000
+    /// Messages of one name and correlation key that are held for one process (decision 198).
+    package var heldMessages = 1_000
     /// Rows that one step of a move of slots looks at, and their bytes.
     package var slotRowsPerStep = 1_000
     package var slotBytesPerStep = 512 << 10

@@ -35,6 +35,8 @@ package final class Execution {
     /// Variables that were written in the step at hand, by instance, and conditions that hold when the wait begins.
     var variableChanges: [Key: [VariableChange]] = [:]
     var conditionsToAsk: [Key] = []
+    /// What other groups are told behind all that the steps of this command tell them, however those end.
+    var closingTransfers: [(target: GroupID, content: Transfer)] = []
     let slotCache: SlotCache
     private let definitions: DefinitionCache
     private var instances: [Key: InstanceContext] = [:]
@@ -126,6 +128,7 @@ package final class Execution {
     private func run() throws {
         try workOff()
         if !held.isEmpty { try storeHeld() }
+        for (target, content) in closingTransfers { try tell(target, content) }
     }
 
     /// Works off the steps. A chain that is too long is stored and goes on in a later batch.

@@ -49,7 +49,9 @@ extension Execution {
         let endsByAnswer = try subscription.isInterrupting && elsewhere(message.slot)?.group == keeper
         try trigger(subscription, with: message, tellsSlot: !endsByAnswer)
         let ended: Key? = endsByAnswer ? subscription.key : nil
-        try tell(keeper, .messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended))
+        let answer = Transfer.messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended)
+        // The answer lets the next message go, so the slot must know by then whether the instance waits again.
+        closingTransfers.append((target: keeper, content: answer))
     }
 
     func isSuspended(_ subscription: SubscriptionRecord) throws -> Bool {

@@ -12,6 +12,20 @@ extension Execution {
         return try state.queueHeads(for: message).map(\.processID)
     }
 
+    /// Refuses a new message, for all processes, if the queue of one is full.
+    func checkRoomInQueues(for message: MessageRecord) throws {
+        guard try hasSlots() else { return }
+        let limit = environment.limits.heldMessages
+        for head in try state.queueHeads(for: message) where try state.heldCount(behind: head) >= limit {
+            throw Rejection(
+                .invalidState,
+                "Expected room for message '\(message.name)' with correlation key '\(message.correlationKey)', but "
+                    + "the queue for process '\(head.processID)' is full with \(limit) messages. Send it again "
+                    + "later; if the queue stays full, see whether 'thalweg cluster status' shows a group that is down"
+            )
+        }
+    }
+
     /// Whether a subscription must not take a kept message now. It gets one in its turn.
     func waitsForQueue(_ subscription: SubscriptionRecord) throws -> Bool {
         guard try hasSlots() else { return false }
@@ -47,6 +61,7 @@ extension Execution {
     func addToQueue(_ delivery: MessageDeliveryRecord) throws -> Key {
         var row = delivery
         row.key = newKey()
+        if row.isHeld { row.place = try (state.lastHeld(behind: row)?.place ?? 0) + 1 }
         try emit(MessageSent(row))
         try mirrorDelivery(row, isThere: true)
         return row.key

@@ -36,6 +36,7 @@ extension Execution {
             tenantID: command.tenantID,
             correlatedProcessIDs: []
         )
+        try checkRoomInQueues(for: message)
         try emit(MessagePublished(message))
         try tellObserver(of: message)
         let reached = try correlate(message)
@@ -63,6 +64,7 @@ extension Execution {
             tenantID: command.tenantID,
             correlatedProcessIDs: []
         )
+        try checkRoomInQueues(for: message)
         var reached: [(processID: String, instance: Key)] = []
         try correlateToStarts(message, &reached)
         let queued = try queuedProcesses(for: message)

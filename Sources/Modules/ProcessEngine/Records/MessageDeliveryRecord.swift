@@ -14,7 +14,8 @@ package struct MessageDeliveryRecord: Hashable, Sendable {
     package var variables = VariableDocument()
     /// For this process it is on its way: each takes a message once.
     package var processID = ""
-    /// The `RemoteSubscriptionRecord` that it was sent to; should nobody be there, those behind it come next.
+    /// The `RemoteSubscriptionRecord` that it was sent to; should nobody be there, those behind it come next. A held
+    /// row has been sent to nobody, and keeps its `place` here.
     package var remoteSubscriptionKey = Key(0)
     /// Who wants to know which instance takes it.
     package var awaitingRequest: RequestID?
@@ -52,6 +53,12 @@ extension MessageDeliveryRecord {
 
     var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
     var hasMessage: Bool { messageKey != Key(0) }
+
+    /// Of a held row: one more than that of the row before it.
+    var place: Int64 {
+        get { remoteSubscriptionKey.rawValue }
+        set { remoteSubscriptionKey = Key(newValue) }
+    }
 
     /// The turn that follows it.
     var turn: MessageDeliveryRecord {
@@ -132,5 +139,17 @@ extension RecordStore {
     func firstHeld(behind row: MessageDeliveryRecord) throws -> MessageDeliveryRecord? {
         let values = row.queueValues(isHeld: true)
         return try rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.queue, values, limit: 1).first
+    }
+
+    /// The youngest message that is held in a row's queue.
+    func lastHeld(behind row: MessageDeliveryRecord) throws -> MessageDeliveryRecord? {
+        try rows(MessageDeliveryRecord.self)
+            .scan(MessageDeliveryRecord.queue, row.queueValues(isHeld: true), isReversed: true, limit: 1).first
+    }
+
+    /// How many messages are held in a row's queue. They leave at its front, so its two ends tell.
+    func heldCount(behind row: MessageDeliveryRecord) throws -> Int {
+        guard let first = try firstHeld(behind: row), let last = try lastHeld(behind: row) else { return 0 }
+        return Int(last.place - first.place) + 1
     }
 }
