@@ -17,25 +17,40 @@ struct ScalingMeasurement {
         return settings
     }
 
-    /// With one batch in flight over slow links each group waits, so more groups should do more.
+    /// With one batch in flight over slow links each group waits, so more groups should do more. With the default
+    /// settings they should do no less.
     /// - Parameter delay: milliseconds between the nodes.
     func latencyBound(delay: Int, _ report: inout Report) throws {
         let id = "groups.latency-bound"
         guard let network = try DelayedNetwork.make(id, delay: delay, in: self.setup.folder, &report) else { return }
         defer { withExtendedLifetime(network) {} }
-        let counts = [1] + Self.latencyBoundAims.map { $0.groups }
+        let links = "\(delay) ms between nodes"
+        try self.overSlowLinks(id, links, network, ["--open-batches", "1"], Self.latencyBoundAims, &report)
+        let aims = Self.latencyBoundAims.map { (groups: $0.groups, ratio: 0.95) }
+        try self.overSlowLinks("\(id).default", "\(links), default settings", network, [], aims, &report)
+    }
+
+    private func overSlowLinks(
+        _ id: String,
+        _ conditions: String,
+        _ network: DelayedNetwork,
+        _ options: [String],
+        _ aims: [(groups: Int, ratio: Double)],
+        _ report: inout Report
+    ) throws {
+        let counts = [1] + aims.map { $0.groups }
         var rounds = Rounds()
         for _ in 0..<self.setup.turns {
             for groups in counts {
-                let result = try network.hub.within { try self.delayedTurn(groups: groups, at: network.places) }
-                let title = "created and completed, \(delay) ms between nodes, groups: \(groups)"
+                let result = try network.hub.within { try self.delayedTurn(groups: groups, at: network.places, options) }
+                let title = "created and completed, \(conditions), groups: \(groups)"
                 rounds.add(GroupsSetup.measurement("\(id).\(groups)", title, result))
             }
         }
         for median in rounds.medians { report.add(median) }
-        for (groups, limit) in Self.latencyBoundAims {
+        for (groups, limit) in aims {
             let (side, aim) = ("\(id).\(groups)", Aim(direction: .atLeast, limit: limit))
-            let title = "\(groups) groups against one, \(delay) ms between nodes"
+            let title = "\(groups) groups against one, \(conditions)"
             var ratio = try rounds.ratio("\(side).ratio", title, of: side, to: "\(id).1", aim: aim)
             // The aim holds until the processor is full.
             let details = rounds.median(side)?.details ?? []
@@ -44,8 +59,8 @@ struct ScalingMeasurement {
         }
     }
 
-    private func delayedTurn(groups: Int, at places: [NodePlace]) throws -> InstanceLoad.Result {
-        let cluster = try self.setup.cluster(groups: groups, at: places, options: ["--open-batches", "1"])
+    private func delayedTurn(groups: Int, at places: [NodePlace], _ options: [String]) throws -> InstanceLoad.Result {
+        let cluster = try self.setup.cluster(groups: groups, at: places, options: options)
         defer { cluster.stop() }
         var settings = self.load(timesClients: groups)
         settings.openLimit *= groups
