@@ -42,7 +42,9 @@ struct ScalingMeasurement {
         var rounds = Rounds()
         for _ in 0..<self.setup.turns {
             for groups in counts {
-                let result = try network.hub.within { try self.delayedTurn(groups: groups, at: network.places, options) }
+                let result = try network.hub.within {
+                    try self.delayedTurn(groups: groups, at: network.places, options)
+                }
                 let title = "created and completed, \(conditions), groups: \(groups)"
                 rounds.add(GroupsSetup.measurement("\(id).\(groups)", title, result))
             }
