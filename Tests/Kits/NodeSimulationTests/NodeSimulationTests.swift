@@ -151,8 +151,9 @@ import Testing
     /// What was left of an installation that a power cut ended came into the next one; a wrong row was committed by a
     /// process that a failed sync ended; a member with a damaged page was removed; a state was fetched, and a snapshot
     /// of the leader's came first; a leader was elected late for a term that others had left behind; a save
-    /// met a full disk, and its thread learned of it when there was space again.
-    static let onceFailed: [UInt64] = [100_649, 71, 154, 276, 1_509, 196_994_788, 114_373_588, 66_107_419, 145_417_436]
+    /// met a full disk, and its thread learned of it when there was space again; a restart that was planned long
+    /// before brought back a node that a check had ended.
+    static let onceFailed: [UInt64] = [100_649, 71, 79, 154, 276, 1_509, 196_994_788, 114_373_588, 66_107_419, 145_417_436]
 
     @Test(arguments: Self.onceFailed) func `seeds that once failed`(seed: UInt64) {
         #expect(NodeScenario().run(seed: seed, options: ScenarioOptions()).violations == [])
