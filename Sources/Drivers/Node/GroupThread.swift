@@ -31,7 +31,7 @@ final class GroupThread: GroupWaker {
     private let groupCount = Atomic<Int>(0)
     /// Set with all news, so that a look for them needs no lock.
     private let hasNews = Atomic<Bool>(false)
-    private let condition = NSCondition()
+    private let condition = MonotonicCondition()
 
     init(name: String, clock: NodeClock) {
         self.name = name
@@ -108,7 +108,7 @@ final class GroupThread: GroupWaker {
             let now = clock.now
             guard deadline > now else { break }
             let wait = min(deadline - now, Self.longestSleep)
-            if !condition.wait(until: Date(timeIntervalSinceNow: Double(wait) / 1_000)) { break }
+            if !condition.wait(until: MonotonicCondition.deadline(after: Double(wait) / 1_000)) { break }
         }
         let taken = news.withLock { news -> News in
             defer { news = News() }

@@ -1,10 +1,10 @@
-import Foundation
+import Glibc
 import Synchronization
 
 /// Tells a thread that works now and then that it is to end, and lets it rest until then.
 final class StopSignal: Sendable {
     private let stopped = Mutex(false)
-    private let condition = NSCondition()
+    private let condition = MonotonicCondition()
 
     var isStopping: Bool { stopped.withLock { $0 } }
 
@@ -19,7 +19,7 @@ final class StopSignal: Sendable {
     ///
     /// - Returns: false when the thread is to end.
     func rest(seconds: Double) -> Bool {
-        let end = Date(timeIntervalSinceNow: seconds)
+        let end = MonotonicCondition.deadline(after: seconds)
         condition.lock()
         defer { condition.unlock() }
         while !isStopping {

@@ -39,6 +39,14 @@ import Testing
         }
     }
 
+    /// When it is set back, such a thread sleeps for as long. `chaos/clock-jump-of-5.yaml` shows what follows.
+    @Test func `no thread of a server waits by the wall clock`() throws {
+        for file in try Project.files(in: "Sources") where !["Tools", "Kits"].contains(file.room) {
+            let waits = file.lines.filter { $0.contains("NSCondition") || $0.contains("wallTimeout") }
+            #expect(waits.isEmpty, "\(file.path)")
+        }
+    }
+
     @Test func `files are named after what is in them`() throws {
         let banned = ["Utils", "Util", "Helpers", "Helper", "Manager", "Misc"]
         for file in try Self.files() {
