@@ -153,7 +153,9 @@ import Testing
     /// of the leader's came first; a leader was elected late for a term that others had left behind; a save
     /// met a full disk, and its thread learned of it when there was space again; a restart that was planned long
     /// before brought back a node that a check had ended.
-    static let onceFailed: [UInt64] = [100_649, 71, 79, 154, 276, 1_509, 196_994_788, 114_373_588, 66_107_419, 145_417_436]
+    static let onceFailed: [UInt64] = [
+        100_649, 71, 79, 154, 276, 1_509, 196_994_788, 114_373_588, 66_107_419, 145_417_436,
+    ]
 
     @Test(arguments: Self.onceFailed) func `seeds that once failed`(seed: UInt64) {
         #expect(NodeScenario().run(seed: seed, options: ScenarioOptions()).violations == [])
