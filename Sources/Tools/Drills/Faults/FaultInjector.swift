@@ -152,7 +152,7 @@ struct FaultInjector: Sendable {
         }
     }
 
-    private func leader() throws -> Int {
+    func leader() throws -> Int {
         let leader: Int? = waitFor(seconds: 30, every: 0.01) { ClusterObserver.leader(self.cluster.addresses) }
         guard let leader else { throw DrillFailure("Expected a leader within 30 s, but no node says that it leads") }
         return leader

@@ -28,8 +28,12 @@ extension FaultInjector {
         try self.sendForEachSchedule { .put($0, definition) }
         let instant = ((Self.wallSeconds + 2) / Self.period).rounded(.up) * Self.period
         self.last(instant - 1 - Self.wallSeconds)
+        var targets = targets
+        // Saving the schedules takes long enough for the lead to change on a busy machine.
         if plan.target == .leader {
-            record.prove("it still leads", ClusterObserver.leader(self.cluster.addresses) == targets.first)
+            let leader = try self.leader()
+            targets = [leader]
+            (record.target, record.nodes) = ("node \(leader + 1) (leader)", targets)
         }
         self.last(instant + self.killMoments.next() - Self.wallSeconds)
         let shift = Self.wallSeconds - instant
