@@ -82,9 +82,11 @@ extension NodeWorld {
     }
 
     /// While a state is wrong, known or not, the others are needed to say so: nobody may take one of them away.
-    var isAnyDamaged: Bool {
+    var isAnyDamaged: Bool { self.isAnyDamaged(except: nil) }
+
+    func isAnyDamaged(except ignored: SimulatedHost?) -> Bool {
         self.hosts.contains { host in
-            !host.isGone
+            !host.isGone && host !== ignored
                 && (host.rots || host.isFlipped || !host.rotten.isEmpty
                     || host.groups.contains { $0.replica.damage != nil || $0.replica.block != nil })
         }

@@ -94,7 +94,9 @@ final class SimulatedOperator {
     /// lost, may be the only one who knows, and those that remain may need its vote: no operator may destroy it yet.
     /// And of three, one that is lost and one whose state is damaged leave no majority.
     private var isSettled: Bool {
-        if self.world.isAnyDamaged || !self.world.placement.isCarriedOut { return false }
+        // Nobody repairs the state of a node that was removed, so in the end the operator stops waiting for that.
+        let removed = self.world.isHealing ? self.leaving : nil
+        if self.world.isAnyDamaged(except: removed) || !self.world.placement.isCarriedOut { return false }
         for group in self.world.presentGroups {
             guard let leader = self.world.leaderHost(group)?.group(group), !leader.replica.configuration.isJoint else {
                 return false
