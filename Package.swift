@@ -16,6 +16,8 @@ let settings: [SwiftSetting] = [
         ["-cross-module-optimization", "-enforce-exclusivity=unchecked"],
         .when(configuration: .release)
     ),
+    // So that the linker can order functions one by one (decision 211).
+    .unsafeFlags(["-Xfrontend", "-function-sections"], .when(configuration: .release)),
 ]
 
 /// For what simulated worlds and servers under test spend their time in: optimised in every build, because the tests
@@ -30,6 +32,12 @@ let programLinking: [String] = {
     let isOld = text.split { !$0.isNumber }.compactMap { Int($0) }.lexicographicallyPrecedes([2, 36])
     return ["-use-ld=lld"] + (isOld ? [] : ["-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"])
 }()
+
+/// What a server runs until it is idle lies together in the program, so that few pages are resident (decision 211).
+let functionOrder = [
+    "-Xlinker", "--symbol-ordering-file=\(Context.packageDirectory)/scripts/order-functions.d/start.txt",
+    "-Xlinker", "--no-warn-symbol-ordering",
+]
 
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
@@ -408,7 +416,10 @@ let package = Package(
             path: "Sources/Tools/thalweg",
             swiftSettings: settings,
             // Takes the place of the system's allocator (decision 55).
-            linkerSettings: [.linkedLibrary("mimalloc"), .unsafeFlags(programLinking)]
+            linkerSettings: [
+                .linkedLibrary("mimalloc"), .unsafeFlags(programLinking),
+                .unsafeFlags(functionOrder, .when(configuration: .release)),
+            ]
         ),
 
         .target(
