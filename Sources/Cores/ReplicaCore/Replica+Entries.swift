@@ -46,6 +46,7 @@ extension Replica {
             }
             batch.taken.removeAll { parked.contains($0) }
             batch.events = []
+            batch.outgoing = []
             orphans.append(batch)
         }
         openBatches = []
@@ -54,7 +55,6 @@ extension Replica {
     /// Does what had to wait for open batches.
     private func showWhatWaited() throws {
         guard !hasOpenBatch, damage == nil else { return }
-        if isSendingDue { try sendToGroups() }
         if areQuarantinesDue { try showQuarantines() }
     }
 
@@ -105,6 +105,7 @@ extension Replica {
     /// Applies committed entries: open batches are in the state already, anything else arrives as events.
     func apply(_ entries: [LogEntry]) throws {
         var foreign: [CommittedEntry] = []
+        var checks: [StateCheck] = []
         for entry in entries {
             if let batch = openBatches.first, batch.entry == entry.id {
                 openBatches.removeFirst()
@@ -112,12 +113,16 @@ extension Replica {
                 state.keep()
                 noteUnsaved()
                 try finish(batch)
+                if let check = batch.check { checks.append(check) }
             } else {
                 foreign.append(CommittedEntry(entry: entry, membership: changeMembers(entry)))
             }
         }
+        // Only now: a check may show the state to be wrong, which ends all open batches.
+        for check in checks where damage == nil { note(check) }
         try showWhatWaited()
         guard !foreign.isEmpty else { return }
+        guard damage == nil else { return passOver(foreign) }
         try dropOpenBatches()
         if waitingEntries.isEmpty { try applyForeign(foreign) } else { waitingEntries += foreign }
     }
@@ -151,7 +156,7 @@ extension Replica {
     }
 
     private func finish(_ batch: OpenBatch) throws {
-        statistics.batches += 1
+        if batch.check == nil { statistics.batches += 1 }
         statistics.commands += UInt64(batch.outcome.commands)
         statistics.rejections += UInt64(batch.outcome.rejections)
         statistics.eventBytes += UInt64(batch.byteCount)
@@ -162,6 +167,7 @@ extension Replica {
             if let notice = event.notice { notices.append(notice) }
         }
         noteCatchingUp()
+        forward(batch.outgoing)
         try release(batch.outcome)
         try pay(batch.outcome.charges, allowances: batch.outcome.allowances)
         if !notices.isEmpty { try take(notices) }
@@ -196,12 +202,14 @@ extension Replica {
         try applyAll(Array(entries[...place]))
         if damage == nil, block == nil, waitingEntries.isEmpty { try show(at: entries[place].entry.index) }
         guard !rest.isEmpty else { return }
-        if damage != nil {
-            coverDamage(rest)
-            for committed in rest { noteApplied(committed) }
-            return
-        }
+        guard damage == nil else { return passOver(rest) }
         if waitingEntries.isEmpty, block == nil { try applyForeign(rest) } else { waitingEntries += rest }
+    }
+
+    /// With a wrong state these are never applied here, but they count all the same.
+    private func passOver(_ entries: [CommittedEntry]) {
+        coverDamage(entries)
+        for committed in entries { noteApplied(committed) }
     }
 
     /// The core takes these entries for applied: a state in place of a wrong one must have them.

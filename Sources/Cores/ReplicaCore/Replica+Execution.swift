@@ -10,7 +10,8 @@ extension Replica {
     /// - Returns: whether there is something new to look at.
     func executeBatch() throws -> Bool {
         guard mayExecute else { return false }
-        if !hasOpenBatch, proposeChange() || proposeCheck() { return true }
+        if !hasOpenBatch, proposeChange() || proposeCheck() != nil { return true }
+        if try openCheck() { return true }
         guard !isSplit else {
             for request in queue.removeAllClients() { answer(request.request.id, .refused(reason: splitReason)) }
             return false
@@ -317,7 +318,7 @@ extension Replica {
         isUpkeepDue = true
     }
 
-    /// What a leader sees to now and then, between batches: what is not committed must not leave.
+    /// What a leader sees to now and then, between batches.
     private func upkeep() throws {
         isUpkeepDue = false
         try sendToGroups()
@@ -332,19 +333,23 @@ extension Replica {
         queue.appendUrgent(.scheduled(.forgetRequests(lane, through: limit)))
     }
 
-    /// Hands over what other groups have not acknowledged.
+    /// Hands over what other groups have not acknowledged. That may rest on open batches, and then leaves when the
+    /// newest of them is committed.
     func sendToGroups() throws {
-        isSendingDue = hasOpenBatch
-        guard !hasOpenBatch else { return }
+        // What waits there was read behind everything that is committed.
+        guard openBatches.allSatisfy({ $0.outgoing.isEmpty }) else { return }
         let mark = ExecutionMark.sending(from: group)
         sleep.hasOutgoing = false
         guard !machine.isLeftOut(mark) else { return }
         marker.willExecute(mark)
         defer { marker.didExecute() }
-        for (command, target) in try machine.outgoing(state, limit: 16) {
-            actions.append(.forward(command, to: target))
-            sleep.hasOutgoing = true
-        }
+        let outgoing = try machine.outgoing(state, limit: 16)
+        sleep.hasOutgoing = !outgoing.isEmpty
+        if let last = openBatches.indices.last { openBatches[last].outgoing = outgoing } else { forward(outgoing) }
+    }
+
+    func forward(_ outgoing: [(command: InternalCommand, to: GroupID)]) {
+        for (command, target) in outgoing { actions.append(.forward(command, to: target)) }
     }
 }
 

@@ -47,8 +47,7 @@ extension Replica {
             expect(wasLeader, "a batch is open, and nobody leads")
             expect(damage == nil && block == nil, "a batch is open on a state that cannot go on")
         } else {
-            let waits = isSendingDue || areQuarantinesDue
-            expect(!waits || damage != nil, "something waits for batches, and none is open")
+            expect(!areQuarantinesDue || damage != nil, "something waits for batches, and none is open")
         }
         expect(openBatches.count <= limits.openBatches, "\(openBatches.count) batches are open")
         for (earlier, later) in zip(orphans, orphans.dropFirst()) {

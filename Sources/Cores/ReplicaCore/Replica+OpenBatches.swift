@@ -1,5 +1,6 @@
 import Identifiers
 import RaftCore
+import StateMachine
 
 /// Several batches may be on their way to the other members at the same time: where that takes long, commands do not
 /// wait for those before them. They commit in order; losing leadership takes all of them back, from the newest on.
@@ -25,7 +26,39 @@ extension Replica {
 
     /// Whether something waits until no batch is open.
     private var isPauseDue: Bool {
-        isSplit || isUpkeepDue || isSendingDue || areQuarantinesDue || isSaveWanted || isCheckDue
+        isSplit || areQuarantinesDue || isSaveWanted || isCheckDue && !mayCheckBetweenBatches
             || openChange == nil && !waitingChanges.isEmpty || poisons.contains { !$0.isQueued }
+    }
+
+    /// A state that is to be shown is saved right behind the check entry, so nothing may be open there. And the driver
+    /// publishes what group 0 knows only while no batch is open: its checks see to it that this happens under load.
+    private var mayCheckBetweenBatches: Bool {
+        !isShowWanted && !isCheckWanted && group != GroupMachine.clusterGroup
+    }
+
+    /// Has the states compared without holding up any batch (decision 208): the check entry is open like a batch
+    /// without events. The digest is taken now, and told once the entry is committed.
+    ///
+    /// - Returns: whether something was proposed.
+    func openCheck() throws -> Bool {
+        guard let last = openBatches.last, mayCheckBetweenBatches, let entry = proposeCheck() else { return false }
+        var reached = last.position
+        reached.appliedIndex = entry.index
+        reached.appliedTerm = entry.term
+        try state.beginNext()
+        openBatches.append(
+            OpenBatch(
+                entry: entry,
+                position: reached,
+                events: [],
+                byteCount: 0,
+                outcome: BatchOutcome(),
+                taken: [],
+                // Commands that wait do not wait any longer for it.
+                time: last.time,
+                check: StateCheck(index: entry.index, digest: state.digest, members: raft.members)
+            )
+        )
+        return true
     }
 }

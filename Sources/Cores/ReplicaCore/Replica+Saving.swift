@@ -218,7 +218,6 @@ extension Replica {
         featureLevel = try machine.featureLevel(of: installed)
         state = installed
         archived = []
-        isSendingDue = false
         areQuarantinesDue = false
         unsaved = Unsaved()
         position = state.position

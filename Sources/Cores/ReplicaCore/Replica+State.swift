@@ -83,21 +83,21 @@ struct StateCheck {
 extension Replica {
     // MARK: Comparing
 
-    /// Whether the states are to be compared as soon as no batch is open.
+    /// Whether the states are to be compared before the next batch.
     var isCheckDue: Bool { time >= nextCheck || isCheckWanted }
 
     /// The leader asks everybody, itself included, now and then: when something was applied since the last time, or
     /// that is not settled.
     ///
-    /// - Returns: whether something was proposed.
-    func proposeCheck() -> Bool {
-        guard isCheckDue, damage == nil else { return false }
+    /// - Returns: the entry, if one was proposed.
+    func proposeCheck() -> EntryID? {
+        guard isCheckDue, damage == nil else { return nil }
         let isWanted = isCheckWanted
         isCheckWanted = false
         if nextCheck < .max { nextCheck = time + limits.checkMilliseconds }
-        guard raft.members.allMembers.count > 1 else { return false }
-        guard isWanted || position.appliedIndex > checkedIndex || vote.isOpen || isSplit else { return false }
-        return (try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())) != nil
+        guard raft.members.allMembers.count > 1 else { return nil }
+        guard isWanted || reachedIndex > checkedIndex || vote.isOpen || isSplit else { return nil }
+        return try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())
     }
 
     /// What a marker says, once it was applied.

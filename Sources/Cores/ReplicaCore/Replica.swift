@@ -23,7 +23,6 @@ package final class Replica {
     /// Batches whose entries are on their way, the oldest first.
     var openBatches: [OpenBatch] = []
     /// What waits until no batch is open: it would show what is not committed.
-    var isSendingDue = false
     var areQuarantinesDue = false
     /// How far the state is, saved or not; open batches apart.
     package internal(set) var position: StatePosition
@@ -157,6 +156,10 @@ package final class Replica {
         var taken: [RequestID]
         /// When it was proposed.
         var time: WallTime
+        /// What is sent to other groups once it is committed, as the state had it right behind this batch.
+        var outgoing: [(command: InternalCommand, to: GroupID)] = []
+        /// For a check entry between batches, which has no events: what the state comes to there.
+        var check: StateCheck?
     }
 
     /// Something that ended processes.

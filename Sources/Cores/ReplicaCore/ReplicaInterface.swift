@@ -152,8 +152,9 @@ package struct ReplicaLimits: Hashable, Sendable {
     package var commandsPerBatch = 256
     /// Events of a batch end it once they are this large.
     package var bytesPerBatch = 1 << 20
-    /// Batches whose entries may be on their way at the same time, and all of whose events take so many bytes.
-    package var openBatches = 8
+    /// Batches whose entries may be on their way at the same time, and all of whose events take so many bytes. With
+    /// one every `openBatchMilliseconds`, these fill a round trip of about 30 ms.
+    package var openBatches = 16
     package var openBytes = 4 << 20
     /// Whether the events of large batches travel compressed.
     package var compressesEvents = true

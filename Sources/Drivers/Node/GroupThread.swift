@@ -107,8 +107,8 @@ final class GroupThread: GroupWaker {
         while news.withLock({ $0.isEmpty }) {
             let now = clock.now
             guard deadline > now else { break }
-            let wait = min(deadline - now, Self.longestSleep)
-            if !condition.wait(until: MonotonicCondition.deadline(after: Double(wait) / 1_000)) { break }
+            let wait = clock.seconds(until: min(deadline, now + Self.longestSleep))
+            if !condition.wait(until: MonotonicCondition.deadline(after: wait)) { break }
         }
         let taken = news.withLock { news -> News in
             defer { news = News() }

@@ -20,6 +20,16 @@ struct NodeClock: Sendable {
         WallTime(origin + NodeClock.milliseconds(CLOCK_MONOTONIC) + movement.milliseconds.load(ordering: .relaxed))
     }
 
+    /// How long it is until `now` gets to a time; negative once it has. The difference of two times is up to a
+    /// millisecond more, since `now` leaves out the part of one that has passed.
+    func seconds(until time: WallTime) -> Double {
+        var monotonic = timespec()
+        clock_gettime(CLOCK_MONOTONIC, &monotonic)
+        let start = WallTime(origin + movement.milliseconds.load(ordering: .relaxed))
+        let whole = time - (start + Int64(monotonic.tv_sec) * 1_000)
+        return Double(whole) / 1_000 - Double(monotonic.tv_nsec) / 1e9
+    }
+
     /// For tests: has the time go on from there, for all copies of this clock.
     ///
     /// - Returns: whether it is not over yet.

@@ -14,7 +14,9 @@ final class BatchConversation {
     private var replies: [RaftMessage] = []
 
     init() throws {
-        trio = try Trio()
+        var limits = ReplicaLimits()
+        limits.openBatches = 8
+        trio = try Trio(limits: limits)
         leader = try trio.elect(among: [1, 2, 3])
         try leader.define()
         try trio.settle()

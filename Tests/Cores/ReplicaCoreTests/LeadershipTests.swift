@@ -14,9 +14,13 @@ final class Trio {
     var isolated: Set<UInt64> = []
 
     /// - Parameter catalogue: what each member's program knows.
-    init(group: GroupID = 1, catalogue: (UInt64) -> Catalogue = { _ in .installed }) throws {
+    init(
+        group: GroupID = 1,
+        limits: ReplicaLimits = ReplicaLimits(),
+        catalogue: (UInt64) -> Catalogue = { _ in .installed }
+    ) throws {
         members = try (1...3).map {
-            try ReplicaHarness(group: group, id: $0, voters: [1, 2, 3], catalogue: catalogue($0))
+            try ReplicaHarness(group: group, id: $0, voters: [1, 2, 3], limits: limits, catalogue: catalogue($0))
         }
     }
 

@@ -1,10 +1,11 @@
 import Identifiers
 import Outcomes
-import ProcessEngine
 import RaftCore
 import ReplicaCore
 import StateStore
 import Testing
+
+@testable import ProcessEngine
 
 /// Batches that are on their way to the other members at the same time.
 @Suite struct OpenBatchTests {
@@ -97,6 +98,73 @@ import Testing
         #expect(counting.allSatisfy { old.created($0) != nil })
         #expect(lost.allSatisfy { old.isRefused($0) })
         #expect(old.replica.digest == new.replica.digest)
+    }
+
+    /// A leader with a batch, a check entry and another batch on their way, and the requests of the two batches.
+    private func checking() throws -> (trio: Trio, leader: ReplicaHarness, requests: [RequestID]) {
+        var limits = ReplicaLimits()
+        // Before a save is due.
+        limits.checkMilliseconds = 10
+        let trio = try Trio(limits: limits)
+        let leader = try trio.elect(among: [1, 2, 3])
+        try leader.define()
+        try trio.settle()
+        let first = try leader.submit(ReplicaHarness.create)
+        try leader.pass(milliseconds: limits.checkMilliseconds)
+        let second = try leader.submit(ReplicaHarness.create)
+        try #require(leader.replica.reachedIndex == leader.replica.appliedIndex + 3)
+        return (trio, leader, [first, second])
+    }
+
+    @Test func `states are compared between batches that are on their way`() throws {
+        let (trio, leader, requests) = try checking()
+        let check = leader.replica.reachedIndex.previous
+        #expect(!leader.told.contains { $0.index == check }, "the entry may yet be lost")
+
+        try trio.settle()
+
+        #expect(requests.allSatisfy { leader.created($0) != nil })
+        #expect(trio.members.allSatisfy { $0.replica.confirmedIndex == check && $0.replica.damage == nil })
+    }
+
+    @Test func `a check that is lost with its leader's batches is told to nobody`() throws {
+        let (trio, old, requests) = try checking()
+        let check = old.replica.reachedIndex.previous
+        trio.isolated = [old.id.rawValue]
+
+        let new = try trio.elect(among: [UInt64(1), 2, 3].filter { $0 != old.id.rawValue })
+        for _ in 0..<5 {
+            try new.tick()
+            for message in new.takeOutgoing() { try trio[message.to.rawValue].step([.received(message)]) }
+        }
+        #expect(!old.told.contains { $0.index == check })
+        trio.isolated = []
+        for _ in 0..<5 {
+            try new.tick()
+            try trio.settle()
+        }
+
+        #expect(requests.allSatisfy { old.isRefused($0) })
+        #expect(old.replica.digest == new.replica.digest && old.replica.damage == nil)
+    }
+
+    @Test func `upkeep holds up no batch, and what it sends waits for those that are on their way`() throws {
+        let harness = try ReplicaHarness(group: 0)
+        func deploy(_ model: String) throws {
+            let resource = DeploymentResource(name: "p.bpmn", content: Array(model.utf8))
+            try harness.submit(.deploy(resources: [resource], tenantID: defaultTenantID))
+        }
+        harness.holdsPersisting = true
+        try deploy(ReplicaHarness.oneTask)
+        try harness.tick(25)
+        try harness.pass(milliseconds: Self.gap)
+
+        try deploy(ReplicaHarness.timer)
+
+        #expect(harness.replica.reachedIndex == harness.replica.appliedIndex + 2)
+        #expect(harness.transfers.isEmpty, "the deployment may yet be lost")
+        try harness.finishPersisting()
+        #expect(harness.transfers.count { $0.sequence == 1 } >= 2, "once by itself, and once by the upkeep")
     }
 
     @Test func `a command counts, and the state turns out to be wrong before that is applied`() throws {

@@ -13,7 +13,7 @@ struct BatchesMeasurement {
     /// - Parameter delay: milliseconds between the nodes, each way.
     func run(_ cluster: ThalwegCluster, delay: Int, _ model: Model, _ report: inout Report) throws {
         let definitionKey = try cluster.deploy(model)
-        let numbers = ["1", "2", "4", "8"]
+        let numbers = ["1", "2", "4", "8", "16"]
         let choices = delay == 0 ? [Self.usual] + numbers : numbers
         var results: [String: [InstanceLoad.Result]] = [:]
         var keys: [Int64] = []
