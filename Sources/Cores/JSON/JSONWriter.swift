@@ -28,6 +28,12 @@ package struct JSONWriter {
         self.layout = layout
     }
 
+    /// Has room for so many bytes from the start. For a text that is not kept: it keeps the room, too.
+    package init(capacity: Int) {
+        self.init()
+        self.bytes.reserveCapacity(capacity)
+    }
+
     // MARK: Containers
 
     package mutating func beginObject() {

@@ -97,6 +97,8 @@ import Testing
         #expect(pattern(.POST, "/v2/jobs/1/error") == "/v2/jobs/{jobKey}/error 1")
         #expect(pattern(.GET, "/v2/jobs/1") == "PATCH")
         #expect(pattern(.GET, "/v2") == "unknown")
+        #expect(pattern(.PATCH, "/v2/jobs/searcx") == "/v2/jobs/{jobKey} searcx")
+        #expect(pattern(.POST, "/v2/jobx/search") == "unknown")
         #expect(pattern(.GET, "") == "unknown")
         #expect(pattern(.GET, "//v2/topology") == "unknown")
         #expect(pattern(.GET, "/v2/topology/") == "unknown")

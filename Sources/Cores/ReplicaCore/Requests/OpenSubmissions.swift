@@ -20,8 +20,9 @@ package struct OpenSubmissions: Sendable {
     /// The request was answered or given up: it will not be sent again.
     package mutating func end(_ id: RequestID) {
         guard case .gateway(self.gateway, let sequence) = id, sequence >= lowestOpen, sequence <= last else { return }
-        ended.insert(sequence)
-        while ended.remove(lowestOpen) != nil { lowestOpen += 1 }
+        // Most requests end in their order.
+        if sequence == lowestOpen { lowestOpen += 1 } else { ended.insert(sequence) }
+        while !ended.isEmpty, ended.remove(lowestOpen) != nil { lowestOpen += 1 }
     }
 
     /// Whether a request may still be sent.
@@ -37,6 +38,24 @@ package struct OpenSubmissions: Sendable {
         let known = lowestOpen...max(lowestOpen, last)
         expect(ended.allSatisfy(known.contains), "a request of lane \(gateway.lane) ended that is not open")
     }
+}
+
+/// The open requests of a node in each lane.
+struct OpenLanes: Sendable {
+    /// By the number of the lane.
+    private var lanes: [OpenSubmissions]
+
+    init(incarnation: UInt64) {
+        let numbers = RequestLane.allCases.map { Int($0.rawValue) }
+        precondition(numbers == Array(numbers.indices), "lanes are numbered from 0, in their order")
+        lanes = RequestLane.allCases.map { OpenSubmissions(GatewayID($0, incarnation: incarnation)) }
+    }
+
+    subscript(lane: RequestLane) -> OpenSubmissions { lanes[Int(lane.rawValue)] }
+
+    mutating func begin(in lane: RequestLane) -> RequestID { lanes[Int(lane.rawValue)].begin() }
+
+    mutating func end(_ id: RequestID) { lanes[Int(id.lane.rawValue)].end(id) }
 }
 
 /// What a leader knows of the requests that gateways have ended, to let their receipts go early.

@@ -31,10 +31,7 @@ extension Requests {
     /// alone has nobody to ask twice.
     private mutating func name(_ errand: Errand, _ key: String?) -> RequestID {
         if let key, case .command(let command) = errand { return .client(tenantID: command.tenantID, key: key) }
-        guard let id = lanes[isAlone ? .local : errand.lane]?.begin() else {
-            preconditionFailure("every lane was made at the start")
-        }
-        return id
+        return lanes.begin(in: isAlone ? .local : errand.lane)
     }
 
     /// Takes a call as far as it gets now.
@@ -51,7 +48,7 @@ extension Requests {
             return
         }
         if !looking.isEmpty { looking.remove(caller) }
-        let lowestOpen = call.id.lane == .client ? 0 : lanes[call.id.lane]?.lowestOpen ?? 0
+        let lowestOpen = call.id.lane == .client ? 0 : lanes[call.id.lane].lowestOpen
         let forwarded = ForwardedErrand(
             id: call.id,
             errand: call.errand,
@@ -143,7 +140,7 @@ extension Requests {
     private mutating func end(_ caller: Caller, _ outcome: RequestOutcome) {
         guard let call = calls.removeValue(forKey: caller) else { return }
         if !looking.isEmpty { looking.remove(caller) }
-        lanes[call.id.lane]?.end(call.id)
+        lanes.end(call.id)
         act(.answer(caller, outcome))
     }
 

@@ -14,7 +14,7 @@ extension Requests {
         checkWaiting(expect)
         checkWishes(expect)
         for source in ReadSource.allCases { questions[source]?.checkInvariants(expect) }
-        for lane in RequestLane.allCases { lanes[lane]?.checkInvariants(expect) }
+        for lane in RequestLane.allCases { lanes[lane].checkInvariants(expect) }
         expect(!reach.connected.contains(node), "the node counts as connected with itself")
         let isAnybodyHere = !calls.isEmpty || !guests.isEmpty || !wishes.isEmpty
         expect(!isStopped || !isAnybodyHere, "somebody waits at a node that stops")
@@ -31,7 +31,7 @@ extension Requests {
             expect(call.waitsUntil ?? call.begun <= call.deadline, "call \(caller) waits for jobs beyond its deadline")
             expect(call.uncertainties < Self.uncertaintyLimit, "call \(caller) goes to a third leader")
             expect(call.uncertainties == 0 || call.uncertainty != nil, "call \(caller) forgot what is uncertain")
-            let isOpen = lanes[call.id.lane]?.isOpen(call.id) ?? false
+            let isOpen = lanes[call.id.lane].isOpen(call.id)
             expect(isOpen || call.id.lane == .client, "the name of call \(caller) counts as ended")
             switch call.place {
             case .looking: expect(looking.contains(caller), "nobody looks for a leader for call \(caller)")
@@ -51,7 +51,7 @@ extension Requests {
         expect(!isAlone || wishes.isEmpty, "somebody wants another leader of a node that is alone")
         for (caller, wish) in wishes {
             expect(calls[caller] == nil && guests[caller] == nil, "\(caller) waits for a leader and for an answer")
-            expect(lanes[wish.id.lane]?.isOpen(wish.id) ?? false, "the name of wish \(caller) counts as ended")
+            expect(lanes[wish.id.lane].isOpen(wish.id), "the name of wish \(caller) counts as ended")
             expect(leader == nil || leader == wish.told, "the leader was not told of wish \(caller)")
             expect(wish.journey ?? 0 <= lastJourney, "the journey of wish \(caller) never began")
         }

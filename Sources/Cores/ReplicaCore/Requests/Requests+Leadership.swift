@@ -74,7 +74,7 @@ extension Requests {
 
     mutating func endWish(_ caller: Caller, _ outcome: RequestOutcome) {
         guard let wish = wishes.removeValue(forKey: caller) else { return }
-        lanes[wish.id.lane]?.end(wish.id)
+        lanes.end(wish.id)
         act(.answer(caller, outcome))
     }
 

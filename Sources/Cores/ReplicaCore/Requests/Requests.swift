@@ -87,7 +87,7 @@ package struct Requests: Sendable {
     /// At this node's own replica.
     var waiting: [RequestID: Waiting] = [:]
     var questions: [ReadSource: ReadQuestions]
-    var lanes: [RequestLane: OpenSubmissions]
+    var lanes: OpenLanes
     var lastJourney: UInt64 = 0
     /// Journeys whose callers are gone, and which may still bring something that has to be given back.
     var orphans: Set<UInt64> = []
@@ -124,8 +124,7 @@ package struct Requests: Sendable {
         let questions = ReadSource.allCases.map { ($0, ReadQuestions(firstID: $0.first(firstRead))) }
         self.questions = Dictionary(uniqueKeysWithValues: questions)
         reach = MemberReach(node: node)
-        let lanes = RequestLane.allCases.map { ($0, OpenSubmissions(GatewayID($0, incarnation: incarnation))) }
-        self.lanes = Dictionary(uniqueKeysWithValues: lanes)
+        lanes = OpenLanes(incarnation: incarnation)
     }
 
     /// Takes an input and returns what is to be done, in order.

@@ -81,9 +81,7 @@ enum JobRoutes {
 
     private static func response(_ answer: Answer) throws(Problem) -> Response {
         guard let jobs = answer.activatedJobs else { throw Call.unexpectedAnswer(Command.ActivateJobs.name) }
-        var space: [UInt8] = []
-        space.reserveCapacity(64 + jobs.count * Self.typicalJobBytes)
-        var writer = JSONWriter(appendingTo: space)
+        var writer = JSONWriter(capacity: 64 + jobs.count * Self.typicalJobBytes)
         writer.beginObject()
         writer.key("jobs")
         writer.beginArray()

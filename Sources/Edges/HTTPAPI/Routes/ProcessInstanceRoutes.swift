@@ -89,7 +89,7 @@ enum ProcessInstanceRoutes {
         guard let instance = answer.createdInstance else {
             throw Call.unexpectedAnswer(Command.CreateInstance.name)
         }
-        var writer = JSONWriter()
+        var writer = JSONWriter(capacity: 512)
         writer.beginObject()
         writer.member("processDefinitionId", instance.processID)
         writer.member("processDefinitionVersion", instance.version)

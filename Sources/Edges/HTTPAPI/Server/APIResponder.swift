@@ -6,7 +6,7 @@ import NIOCore
 import NIOHTTP1
 
 /// Finds a request's operation, runs it, renders what it throws, counts and logs.
-struct APIResponder: Sendable {
+final class APIResponder: Sendable {
     let table: RouteTable
     let backend: Backend
     let logger: Logger
@@ -63,11 +63,11 @@ struct APIResponder: Sendable {
         switch request.target.match {
         case .found(let route, let parameter):
             position = route
-            let call = Call(request: request, backend: self.backend, parameter: parameter, client: client)
+            var call = Call(request: request, backend: self.backend, parameter: parameter, client: client)
             if let gate = self.backend.gate {
                 response = await self.response(to: call, at: route, through: gate)
             } else {
-                response = await self.response(to: call, self.table.routes[route])
+                response = await self.response(to: &call, at: route)
             }
             // Looked at after the answer was read: what came up meanwhile counts.
             if self.table.routes[route].readsState, await self.backend.status.doubt() != nil {
@@ -119,9 +119,10 @@ struct APIResponder: Sendable {
     }
 
     /// Health checks are not counted: a proxy sends them from the same address as everybody's requests.
-    private func checkRate(of peer: Peer, _ route: Route) throws(Problem) {
+    private func checkRate(of peer: Peer, at position: Int) throws(Problem) {
         guard let rate = self.backend.configuration.limits.addressRate,
-            !OperationRoutes.healthPaths.contains(route.pattern), !self.addressRates.admits(peer.network, rate: rate)
+            !OperationRoutes.healthPaths.contains(self.table.routes[position].pattern),
+            !self.addressRates.admits(peer.network, rate: rate)
         else { return }
         throw .tooMany("Expected at most \(rate) requests a second from the address \(peer.address), but got more")
     }
@@ -131,7 +132,9 @@ struct APIResponder: Sendable {
         let (note, audited) = (AuditNote(), self.audited[position])
         var call = call
         call.note = note
-        var response = await self.response(to: call, self.table.routes[position])
+        // The entry is about the call as it came.
+        var admitted = call
+        var response = await self.response(to: &admitted, at: position)
         if response.status == 401 {
             // A browser would answer `Basic` with a dialog of its own, in front of the console's.
             let isBrowser = call.request.headers.contains(name: "X-Requested-With")
@@ -143,21 +146,22 @@ struct APIResponder: Sendable {
         return response
     }
 
-    private func response(to call: Call, _ route: Route) async -> Response {
-        var call = call
+    /// Neither the call nor the route is copied: each holds a dozen references or more.
+    private func response(to call: inout Call, at position: Int) async -> Response {
         do {
-            try self.checkRate(of: call.client.peer, route)
+            try self.checkRate(of: call.client.peer, at: position)
             try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
             if let gate = self.backend.gate {
-                call.caller = try await gate.admit(call, to: route.need ?? .administrator)
+                call.caller = try await gate.admit(call, to: self.table.routes[position].need ?? .administrator)
             }
             // Who ignores the body has no need of its rest.
             if let refusal = call.request.refusal, call.request.target.keepsBody { throw refusal }
-            if let known = route.queryParameters { try call.checkQuery(known) }
+            if let known = self.table.routes[position].queryParameters { try call.checkQuery(known) }
             // Only now: what a stranger has uploaded is never read back.
             if !call.request.content.isWhole { try await call.request.content.load() }
-            return try await route.handler(call)
+            let handler = self.table.routes[position].handler
+            return try await handler(call)
         } catch let problem as Problem {
             return problem.response(path: String(call.request.target.path))
         } catch {

@@ -41,6 +41,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private let watch: AnswerWatch?
 
     var context: ChannelHandlerContext?
+    /// The place of HTTP/1.1's encoder: what is written there goes out as it is. Nil for a stream of HTTP/2.
+    private(set) var encoder: ChannelHandlerContext?
     var phase = Phase.idle {
         didSet { if (oldValue == .working) != (phase == .working) { client.seat.set(isWorking: phase == .working) } }
     }
@@ -92,6 +94,9 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        if !self.isStream {
+            self.encoder = try? context.pipeline.syncOperations.context(handlerType: HTTPResponseEncoder.self)
+        }
         self.idleness.start(
             on: context.eventLoop,
             isBusy: { self.phase == .working },
@@ -102,6 +107,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     func handlerRemoved(context: ChannelHandlerContext) {
         self.close()
         self.context = nil
+        self.encoder = nil
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -288,8 +294,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     ///
     /// - Parameter problem: why the rest of the request is not read; nil if it is complete.
     private func work(refusing problem: Problem?, _ context: ChannelHandlerContext) {
-        guard let incoming else { return }
-        self.incoming = nil
+        guard let incoming = self.incoming.take() else { return }
         self.patience?.cancel()
         self.patience = nil
         self.phase = .working

@@ -64,7 +64,10 @@ struct RouteTable: Sendable {
     }
 
     private struct Node: Sendable {
-        var children: [Substring: Int] = [:]
+        /// What leads here from the parent.
+        var segment: [UInt8] = []
+        /// With the lengths of their segments, which tell most of them apart sooner than a hash is computed.
+        var children: [(length: Int, node: Int)] = []
         var parameterChild: Int?
         var routes: [(method: HTTPMethod, route: Int)] = []
     }
@@ -83,14 +86,14 @@ struct RouteTable: Sendable {
         // The root has one segment, which is empty.
         for segment in route.pattern.split(separator: "/", omittingEmptySubsequences: false).dropFirst() {
             let isParameter = segment.first == "{"
-            let known = isParameter ? self.nodes[node].parameterChild : self.nodes[node].children[segment]
+            let known = isParameter ? self.nodes[node].parameterChild : self.child(of: node, at: segment)
             let child = known ?? self.nodes.count
             if known == nil {
-                self.nodes.append(Node())
+                self.nodes.append(Node(segment: Array(segment.utf8)))
                 if isParameter {
                     self.nodes[node].parameterChild = child
                 } else {
-                    self.nodes[node].children[segment] = child
+                    self.nodes[node].children.append((segment.utf8.count, child))
                 }
             }
             node = child
@@ -102,6 +105,14 @@ struct RouteTable: Sendable {
         self.nodes[node].routes.append((route.method, position))
     }
 
+    private func child(of node: Int, at segment: Substring) -> Int? {
+        let (bytes, length) = (segment.utf8, segment.utf8.count)
+        for child in self.nodes[node].children where child.length == length {
+            if self.nodes[child.node].segment.elementsEqual(bytes) { return child.node }
+        }
+        return nil
+    }
+
     /// - Parameter path: without query; begins with a slash.
     func match(_ method: HTTPMethod, _ path: Substring) -> Match {
         var node = 0
@@ -111,7 +122,7 @@ struct RouteTable: Sendable {
         while true {
             let end = rest.firstIndex(of: UInt8(ascii: "/")) ?? rest.endIndex
             let segment = path[rest.startIndex..<end]
-            if let child = self.nodes[node].children[segment] {
+            if let child = self.child(of: node, at: segment) {
                 node = child
             } else if !segment.isEmpty, let child = self.nodes[node].parameterChild {
                 node = child
