@@ -158,43 +158,108 @@ package struct CalledElementDefinition: Hashable, Sendable {
 /// One flow node (or the process itself), with everything the engine needs to execute it. Elements and flows refer to
 /// each other by their position in the model's arrays.
 package struct Element: Hashable, Sendable {
-    /// The model's id; unique in the file.
-    package var id: String
-    package var name: String?
-    package var kind: ElementKind
-    /// Position of the scope that contains it; nil for the process.
-    package var parent: Int?
-    /// Flows that end here, in file order.
-    package var incoming: [Int] = []
-    /// Flows that begin here, in file order.
-    package var outgoing: [Int] = []
-    /// The default flow of a gateway or activity.
-    package var defaultFlow: Int?
-    /// Elements directly inside, in file order (process and sub-process).
-    package var children: [Int] = []
-    /// Boundary events attached to this activity, in file order.
-    package var boundaryEvents: [Int] = []
-    /// The activity a boundary event is attached to.
-    package var attachedTo: Int?
-    /// Whether a boundary event interrupts its activity, or the start of an event sub-process what is around it.
-    package var isInterrupting: Bool = true
-    /// Whether a sub-process is a transaction, which a cancel end event undoes.
-    package var isTransaction: Bool = false
-    /// Whether an activity undoes another one, and is entered by no flow.
-    package var isForCompensation: Bool = false
-    /// In model order, which is the order in which they are asked.
-    package var listeners: [Listener] = []
-    /// The priority of its jobs; nil for that of the process.
-    package var jobPriority: ModelExpression?
-    package var inputMappings: [VariableMapping] = []
-    package var outputMappings: [VariableMapping] = []
-    private var rare: RareParts?
+    private var parts: ElementParts
 
     package init(id: String, name: String? = nil, kind: ElementKind, parent: Int? = nil) {
-        self.id = id
-        self.name = name
-        self.kind = kind
-        self.parent = parent
+        parts = ElementParts(ElementParts.Fields(id: id, name: name, kind: kind, parent: parent))
+    }
+
+    /// The model's id; unique in the file.
+    package var id: String {
+        get { parts.fields.id }
+        set { fields.id = newValue }
+    }
+
+    package var name: String? {
+        get { parts.fields.name }
+        set { fields.name = newValue }
+    }
+
+    package var kind: ElementKind {
+        get { parts.fields.kind }
+        set { fields.kind = newValue }
+    }
+
+    /// Position of the scope that contains it; nil for the process.
+    package var parent: Int? {
+        get { parts.fields.parent }
+        set { fields.parent = newValue }
+    }
+
+    /// Flows that end here, in file order.
+    package var incoming: [Int] {
+        get { parts.fields.incoming }
+        _modify { yield &fields.incoming }
+    }
+
+    /// Flows that begin here, in file order.
+    package var outgoing: [Int] {
+        get { parts.fields.outgoing }
+        _modify { yield &fields.outgoing }
+    }
+
+    /// The default flow of a gateway or activity.
+    package var defaultFlow: Int? {
+        get { parts.fields.defaultFlow }
+        set { fields.defaultFlow = newValue }
+    }
+
+    /// Elements directly inside, in file order (process and sub-process).
+    package var children: [Int] {
+        get { parts.fields.children }
+        _modify { yield &fields.children }
+    }
+
+    /// Boundary events attached to this activity, in file order.
+    package var boundaryEvents: [Int] {
+        get { parts.fields.boundaryEvents }
+        _modify { yield &fields.boundaryEvents }
+    }
+
+    /// The activity a boundary event is attached to.
+    package var attachedTo: Int? {
+        get { parts.fields.attachedTo }
+        set { fields.attachedTo = newValue }
+    }
+
+    /// Whether a boundary event interrupts its activity, or the start of an event sub-process what is around it.
+    package var isInterrupting: Bool {
+        get { parts.fields.isInterrupting }
+        set { fields.isInterrupting = newValue }
+    }
+
+    /// Whether a sub-process is a transaction, which a cancel end event undoes.
+    package var isTransaction: Bool {
+        get { parts.fields.isTransaction }
+        set { fields.isTransaction = newValue }
+    }
+
+    /// Whether an activity undoes another one, and is entered by no flow.
+    package var isForCompensation: Bool {
+        get { parts.fields.isForCompensation }
+        set { fields.isForCompensation = newValue }
+    }
+
+    /// In model order, which is the order in which they are asked.
+    package var listeners: [Listener] {
+        get { parts.fields.listeners }
+        _modify { yield &fields.listeners }
+    }
+
+    /// The priority of its jobs; nil for that of the process.
+    package var jobPriority: ModelExpression? {
+        get { parts.fields.jobPriority }
+        set { fields.jobPriority = newValue }
+    }
+
+    package var inputMappings: [VariableMapping] {
+        get { parts.fields.inputMappings }
+        _modify { yield &fields.inputMappings }
+    }
+
+    package var outputMappings: [VariableMapping] {
+        get { parts.fields.outputMappings }
+        _modify { yield &fields.outputMappings }
     }
 
     package var event: EventDefinition? {
@@ -295,15 +360,57 @@ package struct Element: Hashable, Sendable {
         set { change { $0.undoesInterrupted = newValue } }
     }
 
+    private var rare: RareParts? { parts.fields.rare }
+
+    /// Changed in place, so that a list that grows is not copied each time.
+    private var fields: ElementParts.Fields {
+        get { parts.fields }
+        _modify {
+            if !isKnownUniquelyReferenced(&parts) { parts = ElementParts(parts.fields) }
+            yield &parts.fields
+        }
+    }
+
     private mutating func change(_ body: (inout RareParts.Fields) -> Void) {
-        var fields = rare?.fields ?? RareParts.Fields()
-        body(&fields)
-        rare = fields == RareParts.Fields() ? nil : RareParts(fields)
+        var changed = rare?.fields ?? RareParts.Fields()
+        body(&changed)
+        fields.rare = changed == RareParts.Fields() ? nil : RareParts(changed)
     }
 }
 
-/// What few elements have. The engine looks at elements all the time, and each look copies one: this is a single
-/// pointer there.
+/// What an element consists of. The engine looks at elements all the time, and each look copies one: this is a single
+/// pointer there. It is changed only by an element that shares it with no other, so it is safe to send.
+private final class ElementParts: Hashable, @unchecked Sendable {
+    struct Fields: Hashable, Sendable {
+        var id: String
+        var name: String?
+        var kind: ElementKind
+        var parent: Int?
+        var incoming: [Int] = []
+        var outgoing: [Int] = []
+        var defaultFlow: Int?
+        var children: [Int] = []
+        var boundaryEvents: [Int] = []
+        var attachedTo: Int?
+        var isInterrupting: Bool = true
+        var isTransaction: Bool = false
+        var isForCompensation: Bool = false
+        var listeners: [Listener] = []
+        var jobPriority: ModelExpression?
+        var inputMappings: [VariableMapping] = []
+        var outputMappings: [VariableMapping] = []
+        var rare: RareParts?
+    }
+
+    var fields: Fields
+
+    init(_ fields: Fields) { self.fields = fields }
+
+    static func == (left: ElementParts, right: ElementParts) -> Bool { left.fields == right.fields }
+    func hash(into hasher: inout Hasher) { hasher.combine(fields) }
+}
+
+/// What few elements have, and the others need no room for.
 private final class RareParts: Hashable, Sendable {
     struct Fields: Hashable {
         var event: EventDefinition?

@@ -27,6 +27,16 @@ public enum ElementKind: String, Hashable, Sendable, CaseIterable {
     case adHocSubProcess
     case adHocSubProcessInnerInstance
 
+    /// Each element instance in the log spells its kind, and the compiler's own initializer would hash the text.
+    public init?(rawValue: String) {
+        let length = rawValue.utf8.count
+        let found = ElementKind.lengths.first { $0.length == length && $0.kind.rawValue == rawValue }
+        guard let kind = found?.kind else { return nil }
+        self = kind
+    }
+
+    private static let lengths: [(length: Int, kind: ElementKind)] = allCases.map { ($0.rawValue.utf8.count, $0) }
+
     /// What the rules for models and the engine have to know of it.
     package var traits: ElementTraits {
         switch self {

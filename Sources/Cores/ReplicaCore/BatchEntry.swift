@@ -50,6 +50,14 @@ package enum BatchEntry {
             var reader = reader
             while !reader.isAtEnd { try body(try catalogue.event(from: &reader)) }
         }
+
+        /// Applies one event after the other, of the kinds of a catalogue.
+        func applyEvents(by catalogue: Catalogue, to state: any GroupState) throws -> EventSummary {
+            var reader = reader
+            var summary = EventSummary()
+            while !reader.isAtEnd { try catalogue.applyEvent(from: &reader, to: state, noting: &summary) }
+            return summary
+        }
     }
 
     /// The chain after some events.

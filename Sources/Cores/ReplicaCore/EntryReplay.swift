@@ -45,7 +45,7 @@ package struct EntryReplay {
             throw DecodingFailure("Expected entry \(entry.index) to continue the chain of checksums, but it does not")
         }
         try state.begin()
-        try content.visitEvents(by: catalogue) { try $0.apply(to: state) }
+        _ = try content.applyEvents(by: catalogue, to: state)
         state.keep()
         position.time = max(position.time, content.header.time)
         position.keyCounter = content.header.keyCounter

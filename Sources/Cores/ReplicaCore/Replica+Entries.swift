@@ -45,7 +45,7 @@ extension Replica {
                 answer(id, .misdirected(reason: "this node no longer leads group \(group)"))
             }
             batch.taken.removeAll { parked.contains($0) }
-            batch.events = []
+            batch.events = EventSummary()
             orphans.append(batch)
         }
         openBatches = []
@@ -155,28 +155,18 @@ extension Replica {
         statistics.commands += UInt64(batch.outcome.commands)
         statistics.rejections += UInt64(batch.outcome.rejections)
         statistics.eventBytes += UInt64(batch.byteCount)
-        var notices: [MachineNotice] = []
-        for event in batch.events {
-            statistics.count(event)
-            noteDue(event)
-            if let notice = event.notice { notices.append(notice) }
-        }
+        statistics.count(batch.events)
+        noteDue(batch.events)
         noteCatchingUp()
         try release(batch.outcome)
         try pay(batch.outcome.charges, allowances: batch.outcome.allowances)
-        if !notices.isEmpty { try take(notices) }
+        if !batch.events.notices.isEmpty { try take(batch.events.notices) }
         releaseReads()
     }
 
     /// Keeps the next due time early enough. What is no longer due leaves it as it is: then nothing is found.
-    private func noteDue(_ event: Event) {
-        let due: GroupTime
-        switch event.due {
-        case .at(let time): due = time
-        case .now: due = .min
-        case .nowWhereWorkRests where budget.isAnyResting: due = .min
-        case .nowWhereWorkRests, nil: return
-        }
+    private func noteDue(_ events: EventSummary) {
+        guard let due = events.due(isAnyWorkResting: budget.isAnyResting) else { return }
         switch nextDue {
         case .unknown: break
         case .never: nextDue = .at(due)
@@ -297,10 +287,9 @@ extension Replica {
                     reached.chain = content.header.chain
                 }
             } else {
-                let header = try applyEvents(of: entry, after: reached.chain) { event in
-                    counted.count(event)
-                    if let notice = event.notice { found.notices.append(notice) }
-                }
+                let (header, events) = try applyEvents(of: entry, after: reached.chain)
+                counted.count(events)
+                found.notices += events.notices
                 reached.time = max(reached.time, header.time)
                 reached.keyCounter = header.keyCounter
                 reached.chain = header.chain
@@ -311,22 +300,15 @@ extension Replica {
         (position, statistics, news) = (reached, counted, found)
     }
 
-    private func applyEvents(
-        of entry: LogEntry,
-        after chain: UInt32,
-        _ count: (Event) -> Void
-    ) throws -> BatchEntry.Header {
+    private func applyEvents(of entry: LogEntry, after chain: UInt32) throws -> (BatchEntry.Header, EventSummary) {
         do {
             let content = try BatchEntry.open(entry.payload, by: decompressor)
             let (expected, found) = (content.header.chain, content.chain(after: chain))
             guard expected == found else {
                 throw DecodingFailure("Expected events with the checksum \(expected), but got \(found)")
             }
-            try content.visitEvents(by: machine.catalogue) { event in
-                try event.apply(to: state)
-                count(event)
-            }
-            return content.header
+            let events = try content.applyEvents(by: machine.catalogue, to: state)
+            return (content.header, events)
         } catch let failure as any StorageFailure where !failure.isMisfit {
             throw failure
         } catch {

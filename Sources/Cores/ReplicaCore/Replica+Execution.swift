@@ -72,7 +72,7 @@ extension Replica {
     /// A batch while it is being executed.
     struct BatchInProgress {
         var position: StatePosition
-        var events: [Event] = []
+        var events = EventSummary()
         var eventBytes: [UInt8] = []
         var outcome = BatchOutcome()
         /// What was taken from the queue for it.
@@ -247,7 +247,7 @@ extension Replica {
             guard batch.eventBytes.count + writer.bytes.count < limit else { throw BatchIsFull() }
             try state.releaseSavepoint()
             batch.position.keyCounter = keyCounter
-            batch.events += result.events
+            for event in result.events { batch.events.note(event.content) }
             batch.eventBytes += writer.bytes
             batch.outcome.effects += result.effects
             batch.note(result, bytes: writer.bytes.count)
@@ -264,7 +264,7 @@ extension Replica {
 
     /// - Returns: whether there is something new to look at.
     private func propose(_ batch: BatchInProgress) throws -> Bool {
-        guard !batch.events.isEmpty else {
+        guard batch.events.count > 0 else {
             // Nothing was decided that others must know. What was answered may rest on open batches.
             try state.rollback(to: openBatches.count)
             if let last = openBatches.indices.last {

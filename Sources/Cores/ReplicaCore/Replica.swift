@@ -149,7 +149,7 @@ package final class Replica {
     struct OpenBatch {
         var entry: EntryID
         var position: StatePosition
-        var events: [Event]
+        var events: EventSummary
         /// Of its entry.
         var byteCount: Int
         var outcome: BatchOutcome

@@ -231,8 +231,8 @@ package struct ReplicaStatistics: Hashable, Sendable {
 
     package init() {}
 
-    mutating func count(_ event: Event) {
-        events += 1
-        counts.count(event)
+    mutating func count(_ summary: EventSummary) {
+        events += UInt64(summary.count)
+        for counter in summary.counters { counts.count(counter) }
     }
 }

@@ -50,11 +50,28 @@ package final class Catalogue: Sendable {
 
     /// - Throws: `UnknownEventKind`, or `DecodingFailure` for bytes that are no event.
     package func event(from reader: inout ByteReader) throws -> Event {
+        let kind = try eventKind(from: &reader)
+        return Event(try kind.init(from: &reader))
+    }
+
+    /// Reads an event and applies it. It stays on the stack, where an `Event` would put most kinds on the heap.
+    ///
+    /// - Throws: like `event(from:)`, and what the storage throws.
+    package func applyEvent(
+        from reader: inout ByteReader,
+        to state: any GroupState,
+        noting summary: inout EventSummary
+    ) throws {
+        let kind = try eventKind(from: &reader)
+        try kind.readAndApply(from: &reader, to: state, noting: &summary)
+    }
+
+    private func eventKind(from reader: inout ByteReader) throws -> any EventKind.Type {
         let number = try reader.unsigned()
         guard let place = Int(exactly: number), events.indices.contains(place), let kind = events[place] else {
             throw UnknownEventKind(kind: number)
         }
-        return Event(try kind.init(from: &reader))
+        return kind
     }
 
     package func command(from reader: inout ByteReader) throws -> Command {
@@ -92,5 +109,17 @@ package final class Catalogue: Sendable {
 
     private static func unknown(_ what: String, _ number: UInt8) -> DecodingFailure {
         DecodingFailure("Expected a \(what) of this version, but got one of kind \(number): a newer version sent it")
+    }
+}
+
+extension EventKind {
+    fileprivate static func readAndApply(
+        from reader: inout ByteReader,
+        to state: any GroupState,
+        noting summary: inout EventSummary
+    ) throws {
+        let event = try Self(from: &reader)
+        try event.apply(to: state)
+        summary.note(event)
     }
 }

@@ -103,7 +103,7 @@ package final class GroupMachine {
             if !isLeftOut(command) { try command.content.execute(in: transaction) }
         }
         keyCounter = transaction.keyCounter
-        track(transaction.events)
+        track(transaction.notices)
         var result = ProcessingResult(events: transaction.events, effects: transaction.effects, answer: answer)
         result.isEmptyHanded = transaction.isEmptyHanded
         result.work = transaction.work
@@ -245,9 +245,9 @@ package final class GroupMachine {
         !quarantined.isEmpty && isLeftOut(command.content.mark)
     }
 
-    private func track(_ events: [Event]) {
-        for event in events {
-            switch event.notice {
+    private func track(_ notices: [MachineNotice]) {
+        for notice in notices {
+            switch notice {
             case .quarantined(let record):
                 quarantined[record.id] = record
                 hasNewNotice = true
@@ -257,7 +257,6 @@ package final class GroupMachine {
             case .featureLevel(let level):
                 featureLevel = level
                 hasNewNotice = true
-            case nil: break
             }
         }
     }

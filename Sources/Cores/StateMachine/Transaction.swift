@@ -12,6 +12,8 @@ package final class Transaction {
     package let featureLevel: FeatureLevel
     package private(set) var keyCounter: Int64
     package private(set) var events: [Event] = []
+    /// What the events say that concerns the machine as a whole.
+    private(set) var notices: [MachineNotice] = []
     package private(set) var effects: [Effect] = []
     /// What must not be executed, by subject.
     package var quarantined: [TextID: QuarantineRecord]
@@ -63,6 +65,7 @@ package final class Transaction {
         // Most commands have several: the list would grow again and again.
         if events.isEmpty { events.reserveCapacity(16) }
         events.append(Event(event))
+        if let notice = event.notice { notices.append(notice) }
         try event.apply(to: state)
     }
 

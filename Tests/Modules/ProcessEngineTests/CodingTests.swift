@@ -66,6 +66,19 @@ import Testing
         }
     }
 
+    @Test func `ids of requests that differ in any part have different hashes`() {
+        var ids: [RequestID] = [.client("a"), .client("b"), .client(tenantID: "other", key: "a")]
+        for gateway in [
+            GatewayID(.commands, incarnation: 1 << 40), GatewayID(.polls, incarnation: 1 << 40),
+            GatewayID(.commands, incarnation: 1 << 41),
+        ] {
+            for sequence: UInt64 in 1...100 { ids.append(.gateway(gateway, sequence: sequence)) }
+        }
+
+        #expect(Set(ids.map { $0._rawHashValue(seed: 5) }).count == ids.count)
+        #expect(Set(ids + ids).count == ids.count)
+    }
+
     @Test func `all kinds of events are among the samples`() {
         var kinds: Set<UInt64> = []
         for sample in CodingSamples.events {

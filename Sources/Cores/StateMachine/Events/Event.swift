@@ -15,9 +15,6 @@ public struct Event: Sendable {
     }
 
     public func apply(to state: any GroupState) throws { try content.apply(to: state) }
-    public var due: Due? { content.due }
-    public var counter: EventCounter? { content.counter }
-    public var notice: MachineNotice? { content.notice }
 
     public func write(to writer: inout ByteWriter) {
         writer.write(number)

@@ -29,8 +29,8 @@ package struct EventCounts: Hashable, Sendable {
         values.indices.contains(counter.number) ? values[counter.number] : 0
     }
 
-    package mutating func count(_ event: Event) {
-        guard let number = event.counter?.number else { return }
+    package mutating func count(_ counter: EventCounter) {
+        let number = counter.number
         if number >= values.count { values += Array(repeating: 0, count: number + 1 - values.count) }
         values[number] += 1
     }

@@ -60,6 +60,11 @@ extension SubmissionReceiptRecord: Record {
         }
 
         public var place: Int { Int(truncatingIfNeeded: sequence) }
+
+        /// What dictionaries and sets ask for.
+        public func _rawHashValue(seed: Int) -> Int {
+            gateway.rawHashValue(of: UInt64(bitPattern: sequence), seed: seed)
+        }
     }
 
     /// The key's own order.
@@ -106,6 +111,11 @@ extension GatewayRecord: Record {
         }
 
         package var place: Int { Int(truncatingIfNeeded: incarnation) }
+
+        /// What dictionaries and sets ask for.
+        package func _rawHashValue(seed: Int) -> Int {
+            GatewayID(lane, incarnation: UInt64(bitPattern: incarnation)).rawHashValue(of: 0, seed: seed)
+        }
     }
 
     /// The key's own order.

@@ -29,6 +29,15 @@ public enum RequestID: Hashable, Sendable {
         }
     }
 
+    /// What dictionaries and sets ask for. Clients choose their keys, so those take SipHash.
+    public func _rawHashValue(seed: Int) -> Int {
+        if case .gateway(let gateway, let sequence) = self { return gateway.rawHashValue(of: sequence, seed: seed) }
+        var hasher = Hasher()
+        hasher.combine(seed)
+        hash(into: &hasher)
+        return hasher.finalize()
+    }
+
     /// A client's key within the default tenant.
     public static func client(_ key: String) -> RequestID { .client(tenantID: defaultTenantID, key: key) }
 
@@ -59,6 +68,12 @@ public struct GatewayID: Hashable, Sendable {
     public init(_ lane: RequestLane, incarnation: UInt64) {
         self.lane = lane
         self.incarnation = incarnation & (.max >> 1)
+    }
+
+    /// The hash of one of its requests, which is looked up a dozen times. Nodes give these numbers out, so they are
+    /// hashed as cheaply as keys are.
+    func rawHashValue(of sequence: UInt64, seed: Int) -> Int {
+        Key(Int64(bitPattern: incarnation ^ sequence ^ (UInt64(lane.rawValue) << 56)))._rawHashValue(seed: seed)
     }
 }
 

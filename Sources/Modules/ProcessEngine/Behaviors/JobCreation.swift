@@ -47,9 +47,11 @@ extension Execution {
         release(.jobsAvailable(type: job.type, tenantID: job.tenantID))
     }
 
+    private static let noHeaders = Array("{}".utf8)
+
     /// The headers that workers get, as one JSON object.
     private func headers(of definition: JobDefinition, active: ActiveElement, chain: [Key]) throws -> [UInt8] {
-        if definition.headers.isEmpty, definition.settings.isEmpty { return Array("{}".utf8) }
+        if definition.headers.isEmpty, definition.settings.isEmpty { return Execution.noHeaders }
         var headers = definition.headers.map { ($0.key, $0.value) }
         for setting in definition.settings {
             if let text = try text(of: setting, active: active, chain: chain) { headers.append((setting.key, text)) }

@@ -74,8 +74,7 @@ final class CompiledProcess {
     /// Whether completing an element leaves something that can be undone: its own work, or work inside of it.
     func isCompensable(_ index: Int) -> Bool { compensable.contains(index) }
 
-    /// What instances of a kind do at a place of the model. It is lent, because a copy counts a dozen references and
-    /// each step asks many times.
+    /// What instances of a kind do at a place of the model. It is lent, because each step asks many times.
     subscript(index: Int, as kind: ElementKind) -> Element {
         @inline(__always) _read {
             if kind == .adHocSubProcessInnerInstance || kind == .multiInstanceBody {
