@@ -5,8 +5,12 @@ import CZstd
 ///
 /// Used by one thread at a time: it keeps the library's working memory from one call to the next.
 package final class Compressor {
-    /// Better ones take longer and save little: half of what is left at the fastest level are keys that never repeat.
-    private static let level: Int32 = 1
+    /// Better ones take longer and save little: half of what is left at the usual level are keys that never repeat.
+    package enum Level: Int32 {
+        /// Only finds repetitions. For a few kilobytes the tables of a Huffman code take as long as all the rest.
+        case quick = -1
+        case usual = 1
+    }
 
     private lazy var context = ZSTD_createCCtx()
     private var room: [UInt8] = []
@@ -16,12 +20,12 @@ package final class Compressor {
     deinit { ZSTD_freeCCtx(context) }
 
     /// - Returns: the frame; nil if it would not be shorter than the bytes.
-    package func compress(_ bytes: [UInt8]) -> [UInt8]? {
+    package func compress(_ bytes: [UInt8], level: Level = .usual) -> [UInt8]? {
         guard !bytes.isEmpty, let context else { return nil }
         if room.count < bytes.count { room = [UInt8](repeating: 0, count: bytes.count) }
         let written = room.withUnsafeMutableBytes { room in
             // It has no room only if the frame is not shorter.
-            ZSTD_compressCCtx(context, room.baseAddress, bytes.count - 1, bytes, bytes.count, Self.level)
+            ZSTD_compressCCtx(context, room.baseAddress, bytes.count - 1, bytes, bytes.count, level.rawValue)
         }
         return ZSTD_isError(written) == 0 ? Array(room[..<written]) : nil
     }

@@ -20,6 +20,8 @@ package enum BatchEntry {
     package static let overheadLimit = 96
     /// Fewer bytes are not worth it.
     private static let leastCompressed = 1_024
+    /// Fewer bytes are not worth a Huffman code.
+    private static let leastCoded = 16_384
 
     package struct Header: Hashable, Sendable {
         package var time: GroupTime
@@ -70,7 +72,8 @@ package enum BatchEntry {
 
     /// - Parameter compressor: nil leaves the events as they are.
     package static func encode(_ header: Header, eventBytes: [UInt8], by compressor: Compressor? = nil) -> [UInt8] {
-        let frame = eventBytes.count >= leastCompressed ? compressor?.compress(eventBytes) : nil
+        let level: Compressor.Level = eventBytes.count >= leastCoded ? .usual : .quick
+        let frame = eventBytes.count >= leastCompressed ? compressor?.compress(eventBytes, level: level) : nil
         let content = frame ?? eventBytes
         var writer = ByteWriter(reserving: content.count + overheadLimit)
         writer.write(frame == nil ? version : compressedVersion)

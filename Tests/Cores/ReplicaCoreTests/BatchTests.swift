@@ -224,7 +224,7 @@ import Testing
     @Test func `events of a large batch take a fraction of their room, and damaged ones are refused`() throws {
         let header = BatchEntry.Header(time: 5, keyCounter: 6, chain: 7)
         var writer = ByteWriter()
-        let events = (0..<1_000).map { Event(TimerRemoved(key: Key(1_000_000 + $0), isTriggered: true)) }
+        let events = (0..<3_000).map { Event(TimerRemoved(key: Key(1_000_000 + $0), isTriggered: true)) }
         for event in events { event.write(to: &writer) }
 
         let payload = BatchEntry.encode(header, eventBytes: writer.bytes, by: Compressor())
@@ -239,6 +239,20 @@ import Testing
                 try BatchEntry.decode(Array(payload[..<end]), by: .installed) { _ in }
             }
         }
+    }
+
+    @Test func `what repeats in a small batch takes no room`() throws {
+        let header = BatchEntry.Header(time: 5, keyCounter: 6, chain: 7)
+        var writer = ByteWriter()
+        let events = (0..<300).map { Event(TimerRemoved(key: Key(1_000_000 + $0 % 10), isTriggered: true)) }
+        for event in events { event.write(to: &writer) }
+
+        let payload = BatchEntry.encode(header, eventBytes: writer.bytes, by: Compressor())
+
+        #expect(payload.count < writer.bytes.count / 4)
+        var found: [Event] = []
+        try BatchEntry.decode(payload, by: .installed) { found.append($0) }
+        #expect(found == events)
     }
 
     @Test func `events that claim to be larger than any entry take no memory`() {
