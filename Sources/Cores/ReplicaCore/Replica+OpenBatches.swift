@@ -50,7 +50,7 @@ extension Replica {
             OpenBatch(
                 entry: entry,
                 position: reached,
-                events: [],
+                events: EventSummary(),
                 byteCount: 0,
                 outcome: BatchOutcome(),
                 taken: [],
