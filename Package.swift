@@ -104,6 +104,7 @@ let package = Package(
             pkgConfig: "sqlite3",
             providers: [.apt(["libsqlite3-dev"])]
         ),
+        .systemLibrary(name: "CPrefetch", path: "Sources/CLibraries/CPrefetch"),
         .systemLibrary(
             name: "CZstd",
             path: "Sources/CLibraries/CZstd",
@@ -368,8 +369,8 @@ let package = Package(
         .target(
             name: "StateStore",
             dependencies: [
-                "Comparison", "Compression", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "Records",
-                "SQLite",
+                "Comparison", "Compression", "CPrefetch", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
+                "Records", "SQLite",
             ],
             path: "Sources/Edges/StateStore",
             swiftSettings: optimised

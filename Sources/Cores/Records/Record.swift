@@ -40,7 +40,8 @@ extension FieldCoded {
 /// What identifies a row of a table: the values of its key's columns.
 public protocol RecordID: Hashable, Sendable {
     func write(columns: inout some ColumnWriter) throws
-    /// A number that differs for ids that are used together, cheaper than a hash value.
+    /// A number that differs for ids that are used together, cheaper than a hash value. Tables in memory find rows by
+    /// it, so ids that clients choose keep the default: nobody can make those collide.
     var place: Int { get }
     /// The id of a row that SQLite knows by a row id; nil for ids that are none.
     init?(rowID: Int64)

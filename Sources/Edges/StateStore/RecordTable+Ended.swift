@@ -30,10 +30,15 @@ extension RecordTable {
         let order = indexes[position].order
         for owner in owners {
             let range = order.range(of: owner.rawValue)
-            for entry in layer.orders[position].entries(range, isReversed: false, limit: .max) {
-                take(owner, entry.place)
-            }
+            layer.orders[position].visitPlaces(in: range) { take(owner, $0) }
         }
+    }
+
+    @inline(__always)
+    private func ownedPlaces(_ owners: [Key]) throws -> [Int] {
+        var places: [Int] = []
+        try visitPlaces(of: owners) { places.append($1) }
+        return places
     }
 
     @_specialize(where Element == ElementInstanceRecord)
@@ -41,9 +46,14 @@ extension RecordTable {
     @_specialize(where Element == JobRecord)
     @_specialize(where Element == VariableRecord)
     func packedRows(ofInstances keys: [Key]) throws -> PackedRowsWriter? {
-        guard hasRows else { return nil }
+        let places = try ownedPlaces(keys)
+        guard !places.isEmpty else { return nil }
         var rows = PackedRowsWriter(PackedLayout.of(Element.table.number))
-        try visitPlaces(of: keys) { _, place in layer.withRow(at: place) { $0?.fields(&rows) } }
+        rows.reserveCapacity(places.count)
+        for position in places.indices {
+            layer.prefetch(places, aheadOf: position)
+            layer.withRow(at: places[position]) { $0?.fields(&rows) }
+        }
         return rows.rowCount == 0 ? nil : rows
     }
 
@@ -53,6 +63,10 @@ extension RecordTable {
         return ids
     }
 
+    @_specialize(where Element == ElementInstanceRecord)
+    @_specialize(where Element == ProcessInstanceRecord)
+    @_specialize(where Element == JobRecord)
+    @_specialize(where Element == VariableRecord)
     func instances(among keys: [Key], changedSince point: UInt64) throws -> [Key] {
         guard !formers.isEmpty else { return [] }
         var changed: [Key] = []
@@ -65,10 +79,13 @@ extension RecordTable {
     @_specialize(where Element == JobRecord)
     @_specialize(where Element == VariableRecord)
     func forget(ownedBy owners: [Key]) throws -> ContentHash {
-        var places: [Int] = []
-        try visitPlaces(of: owners) { places.append($1) }
+        var places = try ownedPlaces(owners)
+        // From the last one on: nothing in the indexes has to move up that is about to go as well.
+        places.reverse()
         var sum = ContentHash()
-        for place in places {
+        for position in places.indices {
+            layer.prefetch(places, aheadOf: position)
+            let place = places[position]
             sum = sum + layer.sum(place, layout)
             leave(place)
             layer.clear(place)

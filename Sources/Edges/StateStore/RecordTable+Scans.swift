@@ -226,10 +226,11 @@ extension RecordTable {
 
     /// The row as SQLite has it.
     func storedRow(_ id: Element.ID) throws -> Element? {
-        if let known = recent[id] { return known }
         guard let highestStored, absent != id else { return nil }
         if layout.hasRowID, id.number > highestStored { return nil }
         if let storedIDs, !storedIDs.contains(id) { return nil }
+        // Not before these: every new row is asked for, and the cache lies in slow memory.
+        if let known = recent[id] { return known }
         if layout.hasRowID, isNext(id.number) {
             let found = try readOn(from: id)
             if found == nil { absent = id }

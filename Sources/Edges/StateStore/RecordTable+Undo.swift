@@ -43,6 +43,7 @@ extension RecordTable {
     @_specialize(where Element == SubmissionReceiptRecord)
     @_specialize(where Element == LoopRecord)
     @_specialize(where Element == LoopInstanceRecord)
+    @_specialize(where Element == GatewayRecord)
     func keep(before point: UInt64) -> Bool {
         var (count, rowCount) = (0, 0)
         while count < formers.count, formers[count].point < point {

@@ -168,14 +168,14 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         note(place)
         layer.put(row, at: place)
         if layout.hasRowID { highestHere = max(highestHere ?? .min, id.number) } else { highestHere = 1 }
-        enter(place)
+        if hasUniqueIndex { enterAsSeen(place) } else { enter(place) }
     }
 
     /// - Returns: whether the row is there.
     /// - Throws: like `insert`.
     func update(_ id: Element.ID, _ change: (inout Element) -> Void) throws -> Bool {
         try changes.checkRoom()
-        guard let place = try layer.places[id] ?? takeStored(id), layer.slots[place].hasRow else { return false }
+        guard let place = try placeToChange(id) else { return false }
         note(place)
         before.begin(indexedColumns)
         after.begin(indexedColumns)
@@ -201,7 +201,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
 
     func remove(_ id: Element.ID) throws {
         try changes.checkRoom()
-        guard let place = try layer.places[id] ?? takeStored(id), layer.slots[place].hasRow else { return }
+        guard let place = try placeToChange(id) else { return }
         note(place)
         leave(place)
         layer.clear(place)
@@ -212,6 +212,14 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     private func addSlot(_ id: Element.ID) -> Int {
         changes.bytes += RowLayer<Element>.slotBytes
         return layer.addSlot(id)
+    }
+
+    /// - Returns: nil if the row is not there.
+    @inline(__always)
+    private func placeToChange(_ id: Element.ID) throws -> Int? {
+        guard let place = try layer.places[id] ?? takeStored(id) else { return nil }
+        layer.rows.prefetch(place)
+        return layer.slots[place].hasRow ? place : nil
     }
 
     /// Takes a row from below that is about to change.

@@ -12,6 +12,7 @@ extension SQLiteState {
     @_specialize(where Element == LoopRecord)
     @_specialize(where Element == LoopItemsRecord)
     @_specialize(where Element == LoopInstanceRecord)
+    @_specialize(where Element == GatewayRecord)
     package func row<Element: Record>(_ type: Element.Type, _ id: Element.ID) throws -> Element? {
         try table(Element.self).get(id)
     }
@@ -37,6 +38,7 @@ extension SQLiteState {
     @_specialize(where Element == LoopRecord)
     @_specialize(where Element == LoopItemsRecord)
     @_specialize(where Element == LoopInstanceRecord)
+    @_specialize(where Element == GatewayRecord)
     package func update<Element: Record>(
         _ type: Element.Type,
         _ id: Element.ID,

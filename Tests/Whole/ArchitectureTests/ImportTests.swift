@@ -145,8 +145,8 @@ enum Project {
         "StorageFiles": Rule(ours: ["CFileIdentity"]),
         "RaftLog": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"]),
         "StateStore": Rule(ours: [
-            "Comparison", "Compression", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "Records",
-            "SQLite",
+            "Comparison", "Compression", "CPrefetch", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
+            "Records", "SQLite",
         ]),
         "ClusterCertificates": Rule(ours: ["COpenSSL"]),
         "ClusterTransport": Rule(
@@ -217,7 +217,8 @@ enum Project {
     ]
 
     private static let librariesInC: Set<String> = [
-        "CConsoleSite", "CCurl", "CExpat", "CFileIdentity", "CJobs", "CLibuv", "COpenSSL", "CSQLite", "CZstd",
+        "CConsoleSite", "CCurl", "CExpat", "CFileIdentity", "CJobs", "CLibuv", "COpenSSL", "CPrefetch", "CSQLite",
+        "CZstd",
     ]
 
     @Test func `each target imports only what the table allows`() throws {

@@ -59,7 +59,11 @@ extension SubmissionReceiptRecord: Record {
             try sequence.write(column: &columns)
         }
 
-        public var place: Int { Int(truncatingIfNeeded: sequence) }
+        /// Gateways count alike, so each begins somewhere else.
+        public var place: Int { Int(truncatingIfNeeded: sequence &+ incarnation &* 0x2545_F491_4F6C_DD1D) }
+
+        /// As for keys, in the place of SipHash: nodes number their requests, not clients.
+        public func _rawHashValue(seed: Int) -> Int { Key(Int64(place))._rawHashValue(seed: seed) }
     }
 
     /// The key's own order.

@@ -29,10 +29,16 @@ struct PackedRowsWriter: ColumnVisitor {
 
         @inline(__always)
         mutating func append(_ next: UnsafeBufferPointer<UInt8>) {
-            if next.count == lastLength, next.elementsEqual(bytes.suffix(lastLength)) { return numbers.append(-1) }
+            if next.count == lastLength, ends(with: next) { return numbers.append(-1) }
             bytes.append(contentsOf: next)
             lastLength = next.count
             numbers.append(Int64(next.count))
+        }
+
+        /// A slice of the array itself would be counted as a reference to it, for every text.
+        @inline(__always)
+        private func ends(with end: UnsafeBufferPointer<UInt8>) -> Bool {
+            bytes.withUnsafeBufferPointer { $0[($0.count - end.count)...].elementsEqual(end) }
         }
 
         mutating func append(_ next: Values) {
@@ -50,6 +56,10 @@ struct PackedRowsWriter: ColumnVisitor {
     init(_ layout: PackedLayout) {
         self.layout = layout
         values = layout.columns.map { _ in Values() }
+    }
+
+    mutating func reserveCapacity(_ rows: Int) {
+        for column in values.indices { values[column].numbers.reserveCapacity(rows) }
     }
 
     var rowCount: Int { values[layout.keyColumn].numbers.count }

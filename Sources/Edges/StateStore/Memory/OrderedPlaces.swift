@@ -6,10 +6,12 @@ struct OrderedPlaces {
         var place: Int
     }
 
-    private static let longestPiece = 128
+    private static let longestPiece = 64
 
     /// None of them is empty.
     private var pieces: [[Entry]] = []
+    /// The piece that was changed last, or any number: the next key is likely to belong there too.
+    private var likelyPiece = 0
 
     var isEmpty: Bool { pieces.isEmpty }
 
@@ -19,10 +21,16 @@ struct OrderedPlaces {
         // Keys grow with time.
         if last.key < key {
             let end = pieces.count - 1
-            if pieces[end].count < Self.longestPiece { pieces[end].append(entry) } else { pieces.append([entry]) }
+            if pieces[end].count >= Self.longestPiece {
+                pieces.append([])
+                pieces[end + 1].reserveCapacity(Self.longestPiece + 1)
+            }
+            likelyPiece = pieces.count - 1
+            pieces[likelyPiece].append(entry)
             return
         }
         let piece = self.piece(of: key)
+        likelyPiece = piece
         pieces[piece].insert(entry, at: Self.position(of: key, in: pieces[piece]))
         guard pieces[piece].count > Self.longestPiece else { return }
         let half = pieces[piece].count / 2
@@ -33,6 +41,7 @@ struct OrderedPlaces {
     mutating func remove(_ key: IndexKey) {
         guard !pieces.isEmpty else { return }
         let piece = self.piece(of: key)
+        likelyPiece = piece
         let position = Self.position(of: key, in: pieces[piece])
         guard position < pieces[piece].count, pieces[piece][position].key == key else { return }
         if pieces[piece].count == 1 { pieces.remove(at: piece) } else { pieces[piece].remove(at: position) }
@@ -66,8 +75,28 @@ struct OrderedPlaces {
         return found
     }
 
+    /// Gives the places in a range, in their order, without a copy of their keys.
+    @inline(__always)
+    func visitPlaces(in range: ClosedRange<IndexKey>, _ take: (Int) -> Void) {
+        guard !pieces.isEmpty else { return }
+        let first = piece(of: range.lowerBound)
+        var begin = Self.position(of: range.lowerBound, in: pieces[first])
+        for piece in first..<pieces.count {
+            for position in begin..<pieces[piece].count {
+                if range.upperBound < pieces[piece][position].key { return }
+                take(pieces[piece][position].place)
+            }
+            begin = 0
+        }
+    }
+
     /// The last piece that begins at the key or before; the first one if none does.
     private func piece(of key: IndexKey) -> Int {
+        if likelyPiece < pieces.count, !(key < pieces[likelyPiece][0].key),
+            likelyPiece + 1 == pieces.count || key < pieces[likelyPiece + 1][0].key
+        {
+            return likelyPiece
+        }
         var (low, high) = (0, pieces.count)
         while high - low > 1 {
             let middle = (low + high) / 2

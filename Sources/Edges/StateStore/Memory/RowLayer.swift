@@ -35,7 +35,7 @@ struct RowLayer<Element: Record> {
     /// By place, as they are now.
     private(set) var rows: [Element?] = []
     /// Where the slot of a row is.
-    private(set) var places: [Element.ID: Int] = [:]
+    private(set) var places = RowPlaces<Element.ID>()
     private var freePlaces: [Int] = []
     /// In the order in which they were taken from below.
     private var stored: [StoredRow] = []
@@ -48,6 +48,7 @@ struct RowLayer<Element: Record> {
     var orders: [OrderedPlaces] = []
 
     private static var few: Int { 1_000 }
+    private static var placesAhead: Int { 4 }
 
     /// Memory for a slot, and for its place in dictionaries and indexes.
     static var slotBytes: Int { MemoryLayout<Slot>.stride + MemoryLayout<Element?>.stride + 192 }
@@ -57,14 +58,30 @@ struct RowLayer<Element: Record> {
         if let free = freePlaces.popLast() {
             place = free
             slots[place] = Slot(id: id)
+            // The next row comes soon, to a place that was given back long ago.
+            if let next = freePlaces.last { prefetch(next) }
         } else {
             place = slots.count
             slots.append(Slot(id: id))
             rows.append(nil)
         }
-        places[id] = place
+        places.insert(id, at: place)
         uncounted.append(place)
         return place
+    }
+
+    /// A place is about to be used. Most rest in slow memory, and to wait for several at once costs as much as for one.
+    @inline(__always)
+    func prefetch(_ place: Int) {
+        slots.prefetch(place)
+        rows.prefetch(place)
+        places.prefetch(place)
+    }
+
+    /// The same for whoever goes through a list of places, and has come to a position in it.
+    @inline(__always)
+    func prefetch(_ list: [Int], aheadOf position: Int) {
+        if position + Self.placesAhead < list.count { prefetch(list[position + Self.placesAhead]) }
     }
 
     /// The row at a place as it is below, if there is one.
@@ -93,7 +110,7 @@ struct RowLayer<Element: Record> {
         difference = difference - slots[place].counted
         slots[place].counted = ContentHash()
         slots[place].isUsed = false
-        places[slots[place].id] = nil
+        places.remove(at: place)
         freePlaces.append(place)
         return true
     }
@@ -140,7 +157,11 @@ struct RowLayer<Element: Record> {
     /// What the digest counts of the rows here beyond what is below. Looks only at what has changed since it was last
     /// asked for.
     mutating func count(_ layout: RowLayout) -> ContentHash {
-        for place in uncounted where slots[place].isUsed && !slots[place].isCounted { count(place, layout) }
+        for position in uncounted.indices {
+            prefetch(uncounted, aheadOf: position)
+            let place = uncounted[position]
+            if slots[place].isUsed, !slots[place].isCounted { count(place, layout) }
+        }
         uncounted.removeAll(keepingCapacity: uncounted.count < 4_096)
         return difference
     }
