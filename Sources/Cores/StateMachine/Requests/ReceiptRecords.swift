@@ -59,7 +59,8 @@ extension SubmissionReceiptRecord: Record {
             try sequence.write(column: &columns)
         }
 
-        public var place: Int { Int(truncatingIfNeeded: sequence) }
+        /// Gateways count alike, so each begins somewhere else.
+        public var place: Int { gateway.rawHashValue(of: 0, seed: 0) &+ Int(truncatingIfNeeded: sequence) }
 
         /// What dictionaries and sets ask for.
         public func _rawHashValue(seed: Int) -> Int {
