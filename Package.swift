@@ -358,6 +358,7 @@ let package = Package(
             path: "Sources/Edges/StorageFiles",
             swiftSettings: optimised
         ),
+        .target(name: "Waiting", path: "Sources/Edges/Waiting", swiftSettings: optimised),
         .target(name: "SQLite", dependencies: ["CSQLite"], path: "Sources/Edges/SQLite", swiftSettings: optimised),
         .target(
             name: "SimulatedDisk",
@@ -369,7 +370,7 @@ let package = Package(
             name: "StateStore",
             dependencies: [
                 "Comparison", "Compression", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "Records",
-                "SQLite",
+                "SQLite", "Waiting",
             ],
             path: "Sources/Edges/StateStore",
             swiftSettings: optimised
@@ -382,7 +383,7 @@ let package = Package(
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
                 "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
                 "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
-                "ReplicaCore", "SQLite", "StateStore", "Objects", logging, nioPosix,
+                "ReplicaCore", "SQLite", "StateStore", "Objects", "Waiting", logging, nioPosix,
             ],
             path: "Sources/Drivers/Node",
             swiftSettings: settings
@@ -528,7 +529,7 @@ let package = Package(
             "Drivers/NodeTests",
             of: [
                 "Comparison", "Gateway", "Identifiers", "Node", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
-                "Records", "ReplicaCore", "StateStore", logging,
+                "Records", "ReplicaCore", "StateStore", "Waiting", logging,
             ]
         ),
         .tests(

@@ -5,6 +5,7 @@ import Identifiers
 import RaftCore
 import RaftLog
 import Synchronization
+import Waiting
 
 /// A thread that steps groups, and sleeps while none of them has anything to do. It runs while it has any.
 final class GroupThread: GroupWaker {

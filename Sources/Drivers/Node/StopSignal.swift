@@ -1,5 +1,5 @@
-import Glibc
 import Synchronization
+import Waiting
 
 /// Tells a thread that works now and then that it is to end, and lets it rest until then.
 final class StopSignal: Sendable {

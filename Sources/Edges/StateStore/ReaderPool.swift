@@ -1,7 +1,7 @@
-import Dispatch
 package import Identifiers
 package import ProcessEngine
 import Synchronization
+import Waiting
 
 /// Answers queries about a group's live state and history from any thread, a bounded number at a time.
 ///
@@ -20,7 +20,7 @@ package final class ReaderPool: Sendable {
     private let timeLimit: Duration
     private let keepsPartitions: Bool
     private let state: Mutex<State>
-    private let free: DispatchSemaphore
+    private let free: MonotonicSemaphore
 
     /// Opens no file yet.
     /// - Parameters:
@@ -40,7 +40,7 @@ package final class ReaderPool: Sendable {
         self.state = Mutex(State(live: live, history: history))
         self.timeLimit = timeLimit
         self.keepsPartitions = keepsPartitions
-        self.free = DispatchSemaphore(value: readers)
+        self.free = MonotonicSemaphore(value: readers)
     }
 
     /// A page of a search over live state and history, as one snapshot of the live state shows it.
@@ -147,9 +147,7 @@ package final class ReaderPool: Sendable {
 
     private func withReader<Result>(_ body: (StateReader) throws -> Result) throws -> Result {
         let end = ContinuousClock.now + self.timeLimit
-        let milliseconds = min(self.timeLimit / .milliseconds(1), 1e9)
-        let wait = DispatchTimeInterval.milliseconds(Int(milliseconds))
-        guard self.free.wait(timeout: .now() + wait) == .success else { throw SearchError.timeLimit }
+        guard self.free.wait(seconds: self.timeLimit / Duration.seconds(1)) else { throw SearchError.timeLimit }
         defer { self.free.signal() }
         let (reader, era) = try self.takeReader()
         do {

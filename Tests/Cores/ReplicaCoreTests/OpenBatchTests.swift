@@ -67,6 +67,24 @@ import Testing
         #expect(ids.allSatisfy { harness.created($0) != nil })
     }
 
+    @Test func `no batch begins while those on their way have too many bytes`() throws {
+        var limits = ReplicaLimits()
+        limits.openBytes = 1
+        let harness = try ReplicaHarness(limits: limits)
+        try harness.define()
+        harness.holdsPersisting = true
+        let before = harness.replica.reachedIndex
+
+        let first = try harness.submit(ReplicaHarness.create)
+        try harness.pass(milliseconds: Self.gap)
+        let second = try harness.submit(ReplicaHarness.create)
+        try harness.pass(milliseconds: Self.gap)
+
+        #expect(harness.replica.reachedIndex == before.next)
+        try harness.finishPersisting()
+        #expect(harness.created(first) != nil && harness.created(second) != nil)
+    }
+
     @Test func `a leader is deposed with eight batches on their way, of which three count`() throws {
         let trio = try Trio()
         let old = try trio.elect(among: [1, 2, 3])

@@ -55,6 +55,23 @@ import Testing
         for request in requests { #expect(try ForwardedRequest(decoding: request.encoded()) == request) }
     }
 
+    @Test func `only large commands are decoded on another thread`() {
+        func publication(bytes: Int) -> [UInt8] {
+            let value = [UInt8](repeating: UInt8(ascii: "1"), count: bytes)
+            let variables = VariableDocument([.init(name: "value", value: value)])
+            let command = Command.publishMessage(
+                .init(name: "go", correlationKey: "c", timeToLiveMilliseconds: 0, variables: variables)
+            )
+            let errand = ForwardedErrand(id: .client(tenantID: "t", key: "k"), errand: .command(command), timeout: 1)
+            return ForwardedRequest.errand(group: 1, errand).encoded()
+        }
+        let other = ForwardedRequest.logPartWanted(name: String(repeating: "n", count: 5_000), start: 0).encoded()
+
+        #expect(ForwardedRequest.isLargeCommand(publication(bytes: 5_000)))
+        #expect(!ForwardedRequest.isLargeCommand(publication(bytes: 10)))
+        #expect(!ForwardedRequest.isLargeCommand(other))
+    }
+
     @Test func `answers come over as they were given`() throws {
         let answers: [RequestOutcome] = [
             .answered(.resultLost(Key(3))), .unknown(reason: "r", instance: Key(2)), .unknown(reason: "r"), .done,

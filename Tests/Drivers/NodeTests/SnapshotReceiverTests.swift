@@ -41,7 +41,7 @@ private final class Senders: Sendable {
     var asked: [Asked] { state.withLock { $0.asked } }
     var declined: [UInt64] { state.withLock { $0.declined } }
 
-    func makeReceiver() -> SnapshotReceiver {
+    func makeReceiver(onChecked: @escaping @Sendable () -> Void = {}) -> SnapshotReceiver {
         SnapshotReceiver(
             clock: NodeClock(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
@@ -57,7 +57,7 @@ private final class Senders: Sendable {
                 if Int(offset) < end { try onPiece(Array(bytes[Int(offset)..<end])) }
                 if end < bytes.count { throw NodeFailure("the connection broke") }
             },
-            check: { _, _, _ in },
+            check: { _, _, _ in onChecked() },
             decline: { [self] _, leader in state.withLock { $0.declined.append(leader.rawValue) } }
         )
     }
@@ -159,6 +159,30 @@ private let both: [String: [UInt8]] = [
         #expect(receiving.names == ["history-0.db", "state.db"])
         receiver.installed(group: 1)
         #expect(senders.declined.isEmpty)
+    }
+
+    @Test func `files are fetched together, and rows are checked while the history is on its way`() async throws {
+        let receiving = Receiving()
+        defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
+        let (historyAsked, asking) = AsyncStream.makeStream(of: Void.self)
+        let (rowsChecked, checking) = AsyncStream.makeStream(of: Void.self)
+        // One after the other, in either order, these would wait for ever.
+        let senders = Senders(both) { asked in
+            if asked.file == "state.db" {
+                for await _ in historyAsked { break }
+            } else {
+                asking.finish()
+                for await _ in rowsChecked { break }
+            }
+        }
+        let receiver = senders.makeReceiver(onChecked: { checking.finish() })
+        let message = try offer("a", by: 1, term: 1, index: 9, [state, history])
+        receiving.know(term: 1)
+
+        receiver.offered(message, to: receiving.runner, in: receiving.folder)
+
+        #expect(await receiving.next() == message)
+        #expect(receiver.take("a", group: 1)?.path == receiving.folder)
     }
 
     @Test func `a leader that comes meanwhile has what was fetched taken in its name`() async throws {

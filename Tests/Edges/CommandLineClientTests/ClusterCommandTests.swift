@@ -76,6 +76,16 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         #expect(view.lines(width: 80, style: .plain)[1] == line)
     }
 
+    @Test func `a group that the node has no replica of shows nothing as applied`() throws {
+        let group = #"{"group":1,"leader":3,"role":"none","term":4,"commitIndex":17,"appliedIndex":0,"behind":0}"#
+        let status = #"{"groups":[\#(group)]}"#
+        let view = try view([(1, "voter", true, 0)], status: status)
+
+        let line = try #require(view.lines(width: 80, style: .plain).last)
+
+        #expect(line.split(separator: " ").joined(separator: " ") == "1 3 none 4 17 - - - -")
+    }
+
     @Test func `a move is shown while it goes on, and leaves the cluster healthy`() throws {
         var view = try view([(1, "voter", true, 0), (2, "voter", true, 0), (3, "voter", true, 0)])
         let plain = view.lines(width: 80, style: .plain)

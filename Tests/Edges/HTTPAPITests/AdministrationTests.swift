@@ -243,7 +243,8 @@ import Testing
         let cases: [(Set<GroupID>, String?)] = [([], nil), ([GroupID(10), GroupID(2)], "2,10")]
         for (missing, expected) in cases {
             var script = Self.script
-            script.page.missingGroups = missing
+            script.page.leaveOut(missing)
+            #expect(script.page.hasMoreTotalItems == (expected != nil))
             try await withAPI(ScriptedGateway(script)) { client async throws in
                 let reply = try await client.send("POST", "/v2/process-instances/search?consistency=stale")
 

@@ -433,6 +433,7 @@ private let changes: [CommandCase] = [
         (.answered(.rejected(Rejection(.invalidArgument, "none"))), 400, "INVALID_ARGUMENT"),
         (.answered(.rejected(Rejection(.alreadyExists, "none"))), 409, "ALREADY_EXISTS"),
         (.answered(.rejected(Rejection(.invalidState, "none"))), 409, "INVALID_STATE"),
+        (.answered(.rejected(Rejection(.resourceExhausted, "none"))), 503, "RESOURCE_EXHAUSTED"),
         (.refused(reason: "no leader"), 503, "RESOURCE_EXHAUSTED"),
         (.unknown(reason: "late"), 504, "DEADLINE_EXCEEDED"),
         (.failed(reason: "bug"), 500, "INTERNAL_SERVER_ERROR"),

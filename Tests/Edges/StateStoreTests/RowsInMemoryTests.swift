@@ -117,6 +117,44 @@ import Testing
         #expect(failures > 1 && failures < 1_000)
     }
 
+    @Test func `a power cut at any step of a save leaves the state before it or behind it`() throws {
+        // given: a saved row, rows that are being saved, and a change on top of them
+        let disk = SimulatedDisk()
+        let state = try SQLiteState(folder: "state", options: StateOptions(vfs: disk.name))
+        try state.begin()
+        try state.insert(Sample.job(1))
+        state.requestDurableCommit()
+        try state.commit(Sample.position(1))
+        let before = state.digest
+        try state.begin()
+        for counter in 2...20 as ClosedRange<Int64> { try state.insert(Sample.job(counter)) }
+        let behind = state.digest
+
+        // when
+        disk.startRecording()
+        state.requestDurableCommit()
+        try state.beginSaving(Sample.position(2))
+        try state.begin()
+        try state.setJobActivated(Sample.key(7), worker: "w", deadline: 5, at: 4)
+        state.keep()
+        try state.endSaving()
+
+        // then
+        let recording = try #require(disk.recording)
+        #expect(recording.operations.count > 2)
+        try recording.forEachStep { done, image in
+            let losses: [DiskImage.Loss] = [.losesAll, .losesNothing, .random(seed: UInt64(done))]
+            for loss in losses {
+                let restarted = SimulatedDisk(image.afterPowerCut(loss))
+                let found = try SQLiteState(folder: "state", options: StateOptions(vfs: restarted.name))
+                let isSaved = found.position.appliedIndex == LogIndex(2)
+                let rows = try SQLiteState.recomputeDigest(found.database)
+                #expect(rows == (isSaved ? behind : before) && found.digest == rows, "step \(done), \(loss)")
+                #expect(isSaved || done < recording.operations.count, "\(loss)")
+            }
+        }
+    }
+
     @Test func `rows that swap what only one may have are stored`() throws {
         let state = try openState()
         try state.insert(Sample.variable(1, instance: 1, name: "a"))

@@ -159,6 +159,38 @@ import Testing
         }
     }
 
+    @Test func `a get shows a committed row without a save, and none of an open batch`() throws {
+        try withFolder { folder in
+            // given: a saved instance that has ended since, a new one, and one of an open batch
+            var world = try World(folder, seed: 1)
+            let (state, pool) = (world.state, world.pool)
+            try state.begin()
+            try state.insert(Sample.instance(50))
+            try world.save()
+            try state.begin()
+            try state.endProcessInstance(Sample.key(50), state: .completed, at: 9)
+            try state.insert(Sample.instance(60))
+            state.keep()
+            try state.begin()
+            try state.insert(Sample.instance(70))
+            let keys = [Sample.key(50), Sample.key(60), Sample.key(70)]
+
+            // when
+            var found: [ViewRow?] = []
+            for key in keys {
+                let rows = try #require(state.unsavedRows(of: .processInstance, key: key))
+                if let row = try pool.row(.processInstance, key: key, over: rows) { found.append(row) }
+            }
+            try state.rollback()
+            try world.save()
+
+            // then
+            let saved: [ViewRow?] = try keys.map { try pool.row(.processInstance, key: $0) }
+            #expect(found == saved)
+            #expect(saved.map { $0 != nil } == [true, true, false])
+        }
+    }
+
     @Test func `what moves to the history after a look at the rows in memory shows once`() throws {
         try withFolder { folder in
             // given: an instance that is active when its row is copied

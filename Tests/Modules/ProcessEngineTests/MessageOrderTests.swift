@@ -163,12 +163,14 @@ import Testing
         let owner = try groups.owner("c")
         let correlation = Command.correlateMessage(.init(name: "go", correlationKey: "c"))
 
-        #expect(throws: Rejection.self) { try publish(4, in: groups) }
-        #expect(throws: Rejection.self) { try groups.ask(correlation, key: "late", at: owner) }
+        let published = #expect(throws: Rejection.self) { try publish(4, in: groups) }
+        let correlated = #expect(throws: Rejection.self) { try groups.ask(correlation, key: "late", at: owner) }
+        #expect(published?.code == .resourceExhausted && correlated?.code == .resourceExhausted)
         try publish(5, "other", in: groups)
         try groups.cluster.settle()
         #expect(try left(in: groups) == [0, 1, 2, 3])
 
+        // Under the same idempotency key: the refusal has left no receipt.
         try publish(4, in: groups)
         #expect(try left(in: groups) == [0, 1, 2, 3, 4])
     }

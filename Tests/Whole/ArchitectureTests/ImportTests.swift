@@ -143,10 +143,12 @@ enum Project {
         ),
         "SQLite": Rule(ours: ["CSQLite"]),
         "StorageFiles": Rule(ours: ["CFileIdentity"]),
+        // Time-outs that do not go by the wall clock.
+        "Waiting": Rule(ours: []),
         "RaftLog": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"]),
         "StateStore": Rule(ours: [
             "Comparison", "Compression", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "Records",
-            "SQLite",
+            "SQLite", "Waiting",
         ]),
         "ClusterCertificates": Rule(ours: ["COpenSSL"]),
         "ClusterTransport": Rule(
@@ -189,7 +191,7 @@ enum Project {
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
                 "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
                 "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
-                "ReplicaCore", "SQLite", "StateStore", "Objects",
+                "ReplicaCore", "SQLite", "StateStore", "Objects", "Waiting",
             ],
             others: ["Logging", "NIOPosix"]
         ),

@@ -41,9 +41,12 @@ import Testing
 
     /// When it is set back, such a thread sleeps for as long. `chaos/clock-jump-of-5.yaml` shows what follows.
     @Test func `no thread of a server waits by the wall clock`() throws {
-        for file in try Project.files(in: "Sources") where !["Tools", "Kits"].contains(file.room) {
-            let waits = file.lines.filter { $0.contains("NSCondition") || $0.contains("wallTimeout") }
-            #expect(waits.isEmpty, "\(file.path)")
+        // On Linux a semaphore of Dispatch goes by it whatever kind of time it is given.
+        let banned = ["NSCondition", "wallTimeout", "wallDeadline", ".wait(timeout:", "sem_timedwait"]
+        for file in try Project.files(in: "Sources") {
+            guard file.target == "thalweg" || !["Tools", "Kits"].contains(file.room) else { continue }
+            let waits = file.lines.filter { line in banned.contains { line.contains($0) } }
+            #expect(waits.isEmpty, "\(file.path): use MonotonicCondition or MonotonicSemaphore")
         }
     }
 

@@ -1,6 +1,6 @@
 package import Records
 
-/// Why a command was refused. A rejection is the caller's fault, is answered, and changes nothing.
+/// Why a command was refused. A rejection is answered and changes nothing: it leaves no receipt either.
 package struct Rejection: Error, Hashable, Sendable {
     package enum Code: UInt8, Hashable, Sendable, CaseIterable {
         case invalidArgument = 1
@@ -8,6 +8,8 @@ package struct Rejection: Error, Hashable, Sendable {
         case alreadyExists = 3
         case invalidState = 4
         case forbidden = 5
+        /// There is no room for it now. The only one that is not the caller's fault: it may be sent again as it is.
+        case resourceExhausted = 6
 
         /// The name used in answers.
         package var name: String {
@@ -17,6 +19,7 @@ package struct Rejection: Error, Hashable, Sendable {
             case .alreadyExists: "ALREADY_EXISTS"
             case .invalidState: "INVALID_STATE"
             case .forbidden: "FORBIDDEN"
+            case .resourceExhausted: "RESOURCE_EXHAUSTED"
             }
         }
     }

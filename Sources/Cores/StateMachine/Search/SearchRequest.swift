@@ -106,12 +106,18 @@ package struct SearchPage: Hashable, Sendable {
     package var hasMoreTotalItems: Bool
     /// More rows belong to the page than the request's `byteLimit` allows.
     package var isCutShort = false
-    /// Those that a stale search could not ask. Set where the pages of the groups are merged.
-    package var missingGroups: Set<GroupID> = []
+    /// Those that a stale search could not ask.
+    package private(set) var missingGroups: Set<GroupID> = []
 
     package init(rows: [ViewRow], totalItems: Int, hasMoreTotalItems: Bool) {
         self.rows = rows
         self.totalItems = totalItems
         self.hasMoreTotalItems = hasMoreTotalItems
+    }
+
+    /// Notes groups that could not be asked. Their rows are not counted, so the total is only a lower bound.
+    package mutating func leaveOut(_ groups: some Sequence<GroupID>) {
+        missingGroups.formUnion(groups)
+        if !missingGroups.isEmpty { hasMoreTotalItems = true }
     }
 }

@@ -25,8 +25,7 @@ package struct NodeQueries: QueryGateway {
         while true {
             let pages = try await pages(merged.part, consistency)
             guard var page = merged.page(of: pages.compactMap { $0 }) else { continue }
-            for (runner, part) in zip(groups, pages) where part == nil { page.missingGroups.insert(runner.group) }
-            if !page.missingGroups.isEmpty { page.hasMoreTotalItems = true }
+            page.leaveOut(zip(groups, pages).filter { $0.1 == nil }.map { $0.0.group })
             return page
         }
     }

@@ -36,7 +36,7 @@ package struct NodeStatus: StatusGateway {
             host: configuration.host,
             port: port.number,
             version: configuration.version,
-            groups: groups.all.map { $0.isElsewhere ? self.status(ofOthers: $0) : self.status(of: $0) }
+            groups: groups.all.map { self.status(of: $0) }
         )
         let cluster = groups.cluster.view.withLock { $0 }
         status.featureLevel = cluster.featureLevel.rawValue
@@ -46,6 +46,10 @@ package struct NodeStatus: StatusGateway {
     }
 
     private func status(of runner: GroupRunner) -> GroupStatus {
+        if runner.isElsewhere {
+            let report = groups.placement.directory.withLock { $0[runner.group] }
+            return Self.status(ofOthers: runner, report: report, node: node)
+        }
         let view = runner.view.withLock { $0 }
         var status = GroupStatus(
             group: runner.group,
@@ -67,15 +71,18 @@ package struct NodeStatus: StatusGateway {
     }
 
     /// Of a group that other nodes serve, by what its leader reports.
-    private func status(ofOthers runner: GroupRunner) -> GroupStatus {
-        let (sight, report) = (runner.sight, groups.placement.directory.withLock { $0[runner.group] })
+    static func status(ofOthers runner: GroupRunner, report: GroupReport?, node: NodeID) -> GroupStatus {
+        let sight = runner.sight
+        // A replica that has left stands still until it is released.
+        let isMember = sight.members.allMembers.contains(node)
+        let applied = runner.view.withLock { $0.appliedIndex }
         var status = GroupStatus(
             group: runner.group,
             isLeader: false,
             isHealthy: sight.leader != nil,
             term: report?.term ?? .zero,
             commitIndex: report?.index ?? .zero,
-            appliedIndex: runner.view.withLock { $0.appliedIndex }
+            appliedIndex: isMember ? applied : .zero
         )
         status.leader = sight.leader?.rawValue
         status.role =

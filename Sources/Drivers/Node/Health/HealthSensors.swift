@@ -1,6 +1,5 @@
 import ClusterCertificates
 import ClusterTransport
-import Dispatch
 import Gateway
 import Health
 import Identifiers
@@ -10,6 +9,7 @@ import RaftCore
 import ReplicaCore
 import StateStore
 import Synchronization
+import Waiting
 
 /// Measures the `NodeFacts`. Whatever needs the disk is measured on a thread of its own, so that a node whose disk
 /// hangs can still say so.
@@ -123,12 +123,12 @@ final class HealthSensors: Sendable {
     func links() -> [NodeID: NodeFacts.Link] {
         guard let transport = base.link?.files else { return [:] }
         let peers = Mutex<[TransportPeerStatus]>([])
-        let answered = DispatchSemaphore(value: 0)
+        let answered = MonotonicSemaphore(value: 0)
         transport.status { found in
             peers.withLock { $0 = found }
             answered.signal()
         }
-        _ = answered.wait(timeout: .now() + 5)
+        _ = answered.wait(seconds: 5)
         var links: [NodeID: NodeFacts.Link] = [:]
         for peer in peers.withLock({ $0 }) {
             var link = NodeFacts.Link()

@@ -229,10 +229,12 @@ struct ClusterView: Equatable, Sendable {
         for group in groups {
             let leader = group.digits("leader")
             let digest = group.text("digest")
+            let hasReplica = group.text("role") != "none" || group.digits("appliedIndex") != "0"
+            let behind = group.member("behind")?.integerValue.map { TerminalText.grouped($0) } ?? "-"
             table.append([
                 group.digits("group"), leader.isEmpty ? "none" : leader, group.text("role"), group.digits("term"),
-                group.digits("commitIndex"), group.digits("appliedIndex"),
-                group.member("behind")?.integerValue.map { TerminalText.grouped($0) } ?? "-",
+                group.digits("commitIndex"), hasReplica ? group.digits("appliedIndex") : "-",
+                hasReplica ? behind : "-",
                 group.member("leaderSilenceMilliseconds")?.integerValue.map { "\($0) ms" } ?? "-",
                 // Enough to see that two differ.
                 digest.isEmpty ? "-" : width == nil ? digest : String(digest.prefix(8)),

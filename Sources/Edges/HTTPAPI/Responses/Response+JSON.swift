@@ -2,6 +2,7 @@ import Gateway
 import Identifiers
 import JSON
 import NIOCore
+import ProcessEngine
 
 extension Response {
     /// 200 with the JSON text that was written.
@@ -20,12 +21,12 @@ extension Response {
 
     /// Says so if the answer to a query may be older than what the cluster has acknowledged.
     ///
-    /// - Parameter missing: the groups that it leaves out.
-    func answering(_ call: Call, without missing: Set<GroupID> = []) throws(Problem) -> Response {
+    /// - Parameter page: of a search; the groups that it leaves out are named.
+    func answering(_ call: Call, with page: SearchPage? = nil) throws(Problem) -> Response {
         guard try call.consistency() == .stale else { return self }
         var response = self
         response.fields.append(("Thalweg-Consistency", "stale"))
-        if !missing.isEmpty {
+        if let missing = page?.missingGroups, !missing.isEmpty {
             let numbers = missing.sorted().map { String($0.rawValue) }
             response.fields.append(("Thalweg-Missing-Groups", numbers.joined(separator: ",")))
         }

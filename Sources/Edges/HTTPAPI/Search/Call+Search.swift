@@ -67,7 +67,7 @@ extension Call {
         writer.endArray()
         writer.page(page, of: request)
         writer.endObject()
-        return try .json(writer).answering(self, without: page.missingGroups)
+        return try .json(writer).answering(self, with: page)
     }
 
     /// One page of a search, as far as the caller may see it.
@@ -107,7 +107,7 @@ extension Call {
         try await body.add(Array(#"{"items":["#.utf8), inFront: true)
         try await body.add(Array("],".utf8) + rest.bytes.dropFirst(), inFront: false)
         let response = Response(status: 200, contentType: "application/json", spooled: body)
-        return try response.answering(self, without: parts.ends.missingGroups)
+        return try response.answering(self, with: parts.ends)
     }
 
     /// Answers with rows that are in memory anyway.
@@ -128,7 +128,7 @@ extension Call {
         writer.page(page, of: request)
         more(&writer)
         writer.endObject()
-        return try .json(writer).answering(self, without: page.missingGroups)
+        return try .json(writer).answering(self, with: page)
     }
 
     /// Rows that one request looks through.

@@ -1,4 +1,3 @@
-import Identifiers
 import ProcessEngine
 
 /// A large page that is read in parts, each a search of its own that goes on where the last one was cut short.
@@ -28,8 +27,7 @@ struct PartedPage {
         if self.keys.isEmpty {
             (self.ends.totalItems, self.ends.hasMoreTotalItems) = (part.totalItems, part.hasMoreTotalItems)
         }
-        self.ends.missingGroups.formUnion(part.missingGroups)
-        if !part.missingGroups.isEmpty { self.ends.hasMoreTotalItems = true }
+        self.ends.leaveOut(part.missingGroups)
         let rows = part.rows.filter { self.keys.insert($0.values[0]).inserted }
         let known = request.isBackward ? rows + self.ends.rows : self.ends.rows + rows
         self.ends.rows = Array(known.prefix(1) + known.suffix(1))

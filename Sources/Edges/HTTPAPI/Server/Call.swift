@@ -301,6 +301,7 @@ extension Call {
         case .forbidden: 403
         case .notFound: 404
         case .alreadyExists, .invalidState: 409
+        case .resourceExhausted: 503
         }
     }
 }

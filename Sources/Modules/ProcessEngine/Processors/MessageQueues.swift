@@ -7,23 +7,21 @@ extension Execution {
     // MARK: Joining a queue
 
     /// The processes for which a new message has to be held; one may be named twice.
+    ///
+    /// - Throws: a rejection, for all processes, if the queue of one is full.
     func queuedProcesses(for message: MessageRecord) throws -> [String] {
         guard try hasSlots() else { return [] }
-        return try state.queueHeads(for: message).map(\.processID)
-    }
-
-    /// Refuses a new message, for all processes, if the queue of one is full.
-    func checkRoomInQueues(for message: MessageRecord) throws {
-        guard try hasSlots() else { return }
+        let heads = try state.queueHeads(for: message)
         let limit = environment.limits.heldMessages
-        for head in try state.queueHeads(for: message) where try state.heldCount(behind: head) >= limit {
+        for head in heads where try state.heldCount(behind: head) >= limit {
             throw Rejection(
-                .invalidState,
+                .resourceExhausted,
                 "Expected room for message '\(message.name)' with correlation key '\(message.correlationKey)', but "
                     + "the queue for process '\(head.processID)' is full with \(limit) messages. Send it again "
                     + "later; if the queue stays full, see whether 'thalweg cluster status' shows a group that is down"
             )
         }
+        return heads.map(\.processID)
     }
 
     /// Whether a subscription must not take a kept message now. It gets one in its turn.

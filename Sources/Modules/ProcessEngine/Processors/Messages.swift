@@ -36,7 +36,6 @@ extension Execution {
             tenantID: command.tenantID,
             correlatedProcessIDs: []
         )
-        try checkRoomInQueues(for: message)
         try emit(MessagePublished(message))
         try tellObserver(of: message)
         let reached = try correlate(message)
@@ -64,7 +63,6 @@ extension Execution {
             tenantID: command.tenantID,
             correlatedProcessIDs: []
         )
-        try checkRoomInQueues(for: message)
         var reached: [(processID: String, instance: Key)] = []
         try correlateToStarts(message, &reached)
         let queued = try queuedProcesses(for: message)

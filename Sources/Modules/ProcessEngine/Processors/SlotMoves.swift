@@ -85,6 +85,11 @@ extension Execution {
             changes.append(change)
             return true
         }
+        func clear(_ slot: Slot, by event: some EventKind) throws -> Bool {
+            guard run.contains(slot) else { return false }
+            try emit(event)
+            return true
+        }
         switch record.phase {
         case .copyingMessages:
             return try visit(MessageRecord.self, &record.cursor, &budget) { row in
@@ -115,19 +120,6 @@ extension Execution {
                 guard let change = row.change(isThere: true) else { return false }
                 return send(change)
             }
-        case .clearingMessages, .clearingRemoteSubscriptions, .clearingRemoteLocks, .clearingDeliveries:
-            return try clearTable(&record, &budget)
-        }
-    }
-
-    private func clearTable(_ record: inout SlotMoveRecord, _ budget: inout Budget) throws -> Bool {
-        let run = record.move.run
-        func clear(_ slot: Slot, by event: some EventKind) throws -> Bool {
-            guard run.contains(slot) else { return false }
-            try emit(event)
-            return true
-        }
-        switch record.phase {
         case .clearingMessages:
             return try visit(MessageRecord.self, &record.cursor, &budget) { row in
                 try clear(row.slot, by: MessageRemoved(row.key))
@@ -147,7 +139,6 @@ extension Execution {
                 if row.awaitingRequest != nil { try returnToSlot(row) }
                 return true
             }
-        default: return true
         }
     }
 

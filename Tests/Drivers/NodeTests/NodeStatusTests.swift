@@ -1,0 +1,26 @@
+import Gateway
+import Identifiers
+import Logging
+import RaftCore
+import ReplicaCore
+import Synchronization
+import Testing
+
+@testable import Node
+
+@Suite struct NodeStatusTests {
+    @Test(arguments: [false, true])
+    func `a replica shows what it has applied only while it is a member`(isMember: Bool) {
+        let node = NodeID(1)
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let runner = GroupRunner(group: 1, node: node, link: nil, clock: NodeClock(), logger: logger)
+        runner.view.withLock { $0.appliedIndex = LogIndex(7) }
+        let members = ClusterConfiguration(voters: [NodeID(2)], learners: isMember ? [node] : [])
+        runner.see(elsewhere: GroupSight(leader: NodeID(2), members: members))
+
+        let status = NodeStatus.status(ofOthers: runner, report: nil, node: node)
+
+        #expect(status.role == (isMember ? "learner" : "none"))
+        #expect(status.appliedIndex == LogIndex(isMember ? 7 : 0))
+    }
+}
