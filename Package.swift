@@ -367,6 +367,7 @@ let package = Package(
             path: "Sources/Edges/StorageFiles",
             swiftSettings: optimised
         ),
+        .target(name: "Waiting", path: "Sources/Edges/Waiting", swiftSettings: optimised),
         .target(name: "SQLite", dependencies: ["CSQLite"], path: "Sources/Edges/SQLite", swiftSettings: optimised),
         .target(
             name: "SimulatedDisk",
@@ -378,7 +379,7 @@ let package = Package(
             name: "StateStore",
             dependencies: [
                 "Comparison", "Compression", "CPrefetch", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
-                "Records", "SQLite",
+                "Records", "SQLite", "Waiting",
             ],
             path: "Sources/Edges/StateStore",
             swiftSettings: optimised
@@ -391,7 +392,7 @@ let package = Package(
                 "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
                 "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
                 "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
-                "ReplicaCore", "SQLite", "StateStore", "Objects", logging, nioPosix,
+                "ReplicaCore", "SQLite", "StateStore", "Objects", "Waiting", logging, nioPosix,
             ],
             path: "Sources/Drivers/Node",
             swiftSettings: settings
@@ -540,7 +541,7 @@ let package = Package(
             "Drivers/NodeTests",
             of: [
                 "Comparison", "Gateway", "Identifiers", "Node", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
-                "Records", "ReplicaCore", "StateStore", logging,
+                "Records", "ReplicaCore", "StateStore", "Waiting", logging,
             ]
         ),
         .tests(
