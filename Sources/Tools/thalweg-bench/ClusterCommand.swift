@@ -56,6 +56,9 @@ struct ClusterCommand: ParsableCommand {
     @Option(help: "How often the leader is killed; a fifth as often it is stopped, and asked to hand over.")
     var kills = 50
 
+    @Flag(help: "The leader is only killed, neither stopped nor asked to hand over.")
+    var killsOnly = false
+
     @Option(help: "Events that a follower misses.")
     var events = 1_000_000
 
@@ -80,22 +83,27 @@ struct ClusterCommand: ParsableCommand {
     func run() throws {
         var omissions = 0
         try self.options.report { report, folder, launcher in
-            let parts = self.only.isEmpty ? Part.usual : self.only
-            let model = try Model(path: self.options.model)
-            if parts.contains(.throughput) || parts.contains(.sequence) {
-                try self.compare(parts, launcher.executable, folder, model, &report)
-            }
-            try self.disturb(parts, launcher.executable, folder, model, &report)
-            if parts.contains(.delay) { try self.compareDelayed(launcher.executable, folder, model, &report) }
-            if parts.contains(.batches) {
-                for delay in Set([0, 2, self.delay]).sorted() {
-                    try self.varyBatches(delay: delay, launcher.executable, folder, model, &report)
-                }
-            }
+            try self.measure(&report, folder, launcher)
             omissions = report.omissions.count
         }
         // Who names a part wants its number.
         if omissions > 0, !self.only.isEmpty { throw ExitCode(3) }
+    }
+
+    /// Adds what the options ask for to a report.
+    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+        let parts = self.only.isEmpty ? Part.usual : self.only
+        let model = try Model(path: self.options.model)
+        if parts.contains(.throughput) || parts.contains(.sequence) {
+            try self.compare(parts, launcher.executable, folder, model, &report)
+        }
+        try self.disturb(parts, launcher.executable, folder, model, &report)
+        if parts.contains(.delay) { try self.compareDelayed(launcher.executable, folder, model, &report) }
+        if parts.contains(.batches) {
+            for delay in Set([0, 2, self.delay]).sorted() {
+                try self.varyBatches(delay: delay, launcher.executable, folder, model, &report)
+            }
+        }
     }
 
     private func compare(
@@ -115,7 +123,7 @@ struct ClusterCommand: ParsableCommand {
                 condition: "",
                 load: self.load,
                 rounds: self.turnCount,
-                hasAim: true
+                aim: .throughput
             )
             try measurement.run(cluster, etcd, model, &report)
         }
@@ -149,7 +157,8 @@ struct ClusterCommand: ParsableCommand {
     ) throws {
         if parts.contains(.failover) {
             let kills = self.options.scaled(self.kills, minimum: min(self.kills, 5))
-            try FailoverMeasurement(kills: kills, orders: max(3, kills / 5)).run(executable, folder, model, &report)
+            try FailoverMeasurement(kills: kills, orders: max(3, kills / 5), killsOnly: self.killsOnly)
+                .run(executable, folder, model, &report)
         }
         if parts.contains(.catchUp) {
             let events = self.options.quick ? max(1, self.events / 50) : self.events
@@ -180,7 +189,8 @@ struct ClusterCommand: ParsableCommand {
                 condition: ", \(self.delay) ms between nodes",
                 load: self.load,
                 rounds: self.turnCount,
-                hasAim: false
+                aim: .delayedThroughput,
+                network: network
             )
             try measurement.run(cluster, etcd, model, &report)
             var load = self.load
@@ -192,7 +202,8 @@ struct ClusterCommand: ParsableCommand {
                 condition: ", \(self.delay) ms between nodes, workers with \(load.jobsAtOnce) jobs at once",
                 load: load,
                 rounds: self.turnCount,
-                hasAim: false
+                aim: .delayedThroughput,
+                network: network
             )
             try busyWorkers.run(cluster, etcd, model.copy(named: "workers"), &report)
         }

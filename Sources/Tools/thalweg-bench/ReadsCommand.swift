@@ -24,6 +24,9 @@ struct ReadsCommand: ParsableCommand {
     @Option(help: "Rounds in which the load takes its turns, alone and beside searches.")
     var turns = 3
 
+    @Flag(help: "Leave out the gets and searches that run alone.")
+    var besideLoadOnly = false
+
     func validate() throws {
         // A search has to find a full page, also in a quick run.
         guard (1_000...10_000_000).contains(self.instances), self.seconds >= 1, self.seconds <= 3600,
@@ -33,15 +36,16 @@ struct ReadsCommand: ParsableCommand {
         }
     }
 
-    func run() throws {
-        try self.options.report { report, folder, launcher in
-            let measurement = ReadsMeasurement(
-                load: self.options.load(seconds: self.seconds),
-                instances: self.options.scaled(self.instances),
-                seconds: self.options.scaled(self.seconds, minimum: 1),
-                rounds: self.options.quick ? 1 : self.turns
-            )
-            try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
-        }
+    func run() throws { try self.options.report(self.measure) }
+
+    /// Adds what the options ask for to a report.
+    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+        let measurement = ReadsMeasurement(
+            load: self.options.load(seconds: self.seconds),
+            instances: self.options.scaled(self.instances),
+            seconds: self.besideLoadOnly ? nil : self.options.scaled(self.seconds, minimum: 1),
+            rounds: self.options.quick ? 1 : self.turns
+        )
+        try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
     }
 }

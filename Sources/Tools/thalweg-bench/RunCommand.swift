@@ -34,47 +34,53 @@ struct RunCommand: ParsableCommand {
     @Option(help: "Instances that wait beside the load in the second measurement of throughput; 0 leaves it out.")
     var waiting = 200_000
 
-    @Option(help: "Requests of each client in sequence.")
+    @Option(help: "Requests of the client in sequence, in each turn.")
     var requests = 2_000
+
+    @Option(help: "Rounds in which the disk, the empty request and the creation take their turns.")
+    var turns = 9
 
     @Option(help: "Starts of which the median is taken.")
     var starts = 10
 
     func validate() throws {
         guard self.seconds > 0, self.seconds <= 3600, (0...10_000_000).contains(self.waiting),
-            (1...1_000_000).contains(self.requests), (1...1000).contains(self.starts)
+            (1...1_000_000).contains(self.requests), (1...1000).contains(self.starts), (1...1000).contains(self.turns)
         else {
             throw ValidationError(
-                "Expected up to 3,600 seconds, 10,000,000 waiting instances, 1,000,000 requests and 1,000 starts"
+                "Expected up to 3,600 seconds, 10,000,000 waiting instances, 1,000,000 requests, 1,000 starts and "
+                    + "1,000 turns"
             )
         }
     }
 
-    func run() throws {
+    func run() throws { try self.options.report(self.measure) }
+
+    /// Adds what the options ask for to a report.
+    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
         let parts = self.only.isEmpty ? Part.allCases : self.only
-        try self.options.report { report, folder, launcher in
-            let model = try Model(path: self.options.model)
-            if parts.contains(.latency) {
-                let measurement = LatencyMeasurement(
-                    diskSeconds: self.options.scaled(3, minimum: 0.5),
-                    requests: self.options.scaled(self.requests, minimum: 100)
-                )
-                try measurement.run(launcher, folder, model, &report)
-            }
-            var filledFolder: String?
-            if parts.contains(.throughput) {
-                let measurement = ThroughputMeasurement(
-                    load: self.options.load(seconds: self.seconds),
-                    waiting: self.options.scaled(self.waiting, minimum: min(self.waiting, 1))
-                )
-                filledFolder = try measurement.run(launcher, folder, model, &report)
-            }
-            if parts.contains(.start) {
-                let measurement = StartMeasurement(
-                    count: self.options.scaled(self.starts, minimum: min(self.starts, 3))
-                )
-                try measurement.run(launcher, folder, filledFolder, &report)
-            }
+        let model = try Model(path: self.options.model)
+        if parts.contains(.latency) {
+            let measurement = LatencyMeasurement(
+                diskSeconds: 0.5,
+                requests: self.options.scaled(self.requests, minimum: 100),
+                rounds: self.options.quick ? 1 : self.turns
+            )
+            try measurement.run(launcher, folder, model, &report)
+        }
+        var filledFolder: String?
+        if parts.contains(.throughput) {
+            let measurement = ThroughputMeasurement(
+                load: self.options.load(seconds: self.seconds),
+                waiting: self.options.scaled(self.waiting, minimum: min(self.waiting, 1))
+            )
+            filledFolder = try measurement.run(launcher, folder, model, &report)
+        }
+        if parts.contains(.start) {
+            let measurement = StartMeasurement(
+                count: self.options.scaled(self.starts, minimum: min(self.starts, 3))
+            )
+            try measurement.run(launcher, folder, filledFolder, &report)
         }
     }
 }

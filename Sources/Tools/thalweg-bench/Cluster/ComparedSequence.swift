@@ -1,7 +1,5 @@
 /// One client that waits for each answer, at the leader and at a follower, beside one client of etcd.
 struct ComparedSequence {
-    private static let ratioAim = 1.0
-
     /// Of each turn.
     let seconds: Double
     let rounds: Int
@@ -88,7 +86,7 @@ struct ComparedSequence {
             medianOf: ratios,
             unit: .ratio
         )
-        ratio.aim = Aim(direction: .atLeast, limit: Self.ratioAim)
+        ratio.aim = .inSequence
         report.add(ratio)
     }
 }

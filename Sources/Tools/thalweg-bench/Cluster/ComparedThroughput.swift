@@ -1,8 +1,5 @@
 /// Instances created and completed by many clients of three nodes, beside the puts of three members of etcd.
 struct ComparedThroughput {
-    /// As many instances as puts.
-    static let ratioAim = 1.0
-
     /// The beginning of the ids: `cluster.throughput` or `cluster.delay`.
     let id: String
     /// What is special about this measurement, for people; may be empty.
@@ -10,7 +7,10 @@ struct ComparedThroughput {
     let load: InstanceLoad.Settings
     /// In each of them both take their turn.
     let rounds: Int
-    let hasAim: Bool
+    /// Of the ratio of instances to puts.
+    let aim: Aim
+    /// What delays the packets between the nodes, if anything.
+    var network: DelayedNetwork?
 
     private var clients: Int { self.load.clients }
 
@@ -25,6 +25,7 @@ struct ComparedThroughput {
         var leader = try cluster.leader().number
         var leaderChanges = 0
         var shares: LeaderThread.Shares?
+        var (lateness, etcdLateness) = (Lateness(), Lateness())
         for round in 1...self.rounds {
             Progress.line("\(self.id), round \(round) of \(self.rounds): node \(leader) leads")
             let load = try InstanceLoad(
@@ -34,20 +35,40 @@ struct ComparedThroughput {
                 processIDs: cluster.processIDs
             )
             let thread = LeaderThread(try cluster.leader())
-            results.append(try load.run())
+            results.append(try self.recording(&lateness) { try load.run() })
             shares = thread.shares
             keys += load.instanceKeys
             let now = try cluster.leader().number
             if now != leader { leaderChanges += 1 }
             leader = now
             if let etcd, let route {
-                puts.append(try etcd.put(clients: self.clients, through: route.endpoints, seconds: self.load.seconds))
+                let turn = try self.recording(&etcdLateness) {
+                    try etcd.put(clients: self.clients, through: route.endpoints, seconds: self.load.seconds)
+                }
+                puts.append(turn)
             }
         }
         let verification = Verification(client: try SequentialClient(cluster.leaderEndpoint()))
         try verification.requireCompleted(keys, definitionKey: definitionKey)
-        self.add(results, isDirect ? "all at the leader" : "over all nodes", leader, leaderChanges, shares, &report)
-        if let route { self.add(results, puts, route.text, &report) }
+        var rate = self.rate(results, isDirect ? "all at the leader" : "over all nodes", leader, leaderChanges, shares)
+        rate.details += lateness.details
+        report.add(rate)
+        if let route { self.add(results, puts, route.text, etcdLateness, &report) }
+        if let network = self.network {
+            let limit = DelayLimit(load: self.load, delayMilliseconds: network.delayMilliseconds)
+            if let share = limit.share(self.id + ".limit", results, puts) { report.add(share) }
+        } else {
+            try InstanceCost(id: self.id, results: results, puts: puts).add(to: &report)
+        }
+    }
+
+    /// Runs a turn and adds how late its packets were, where they are delayed.
+    private func recording<Value>(_ lateness: inout Lateness, _ turn: () throws -> Value) rethrows -> Value {
+        guard let carrier = self.network?.carrier else { return try turn() }
+        carrier.lateness = lateness
+        let value = try turn()
+        lateness = carrier.lateness
+        return value
     }
 
     /// etcd may be faster with all clients at its leader or with clients at every member; it is given the better one.
@@ -83,14 +104,13 @@ struct ComparedThroughput {
         return rates[0] >= rates[1]
     }
 
-    private func add(
+    private func rate(
         _ results: [InstanceLoad.Result],
         _ route: String,
         _ leader: Int,
         _ changes: Int,
-        _ shares: LeaderThread.Shares?,
-        _ report: inout Report
-    ) {
+        _ shares: LeaderThread.Shares?
+    ) -> Measurement {
         let sorted = results.sorted { $0.rate < $1.rate }
         var measurement = ThroughputMeasurement.measurement(
             self.id,
@@ -107,13 +127,14 @@ struct ComparedThroughput {
             measurement.add("asleep (disk, followers, clients)", shares.asleep, .percent)
             measurement.add("batches", shares.batchesPerSecond, .perSecond)
         }
-        report.add(measurement)
+        return measurement
     }
 
     private func add(
         _ results: [InstanceLoad.Result],
         _ puts: [EtcdCluster.Puts],
         _ route: String,
+        _ lateness: Lateness,
         _ report: inout Report
     ) {
         let sorted = puts.sorted { $0.perSecond < $1.perSecond }
@@ -126,9 +147,10 @@ struct ComparedThroughput {
         let middle = sorted[sorted.count / 2]
         etcd.add("mean", middle.meanMicroseconds, .microseconds)
         etcd.add("members", middle.cores, .cores)
-        etcd.add("members per put", middle.cores * 1e6 / middle.perSecond, .microseconds)
+        etcd.add("members per put", middle.processorMicroseconds, .microseconds)
         etcd.add("slowest round", sorted.first?.perSecond ?? 0, .perSecond)
         etcd.add("fastest round", sorted.last?.perSecond ?? 0, .perSecond)
+        etcd.details += lateness.details
         report.add(etcd)
         let ratios = zip(results, puts).map { $0.rate / $1.perSecond }
         var ratio = Measurement(
@@ -137,7 +159,7 @@ struct ComparedThroughput {
             medianOf: ratios,
             unit: .ratio
         )
-        if self.hasAim { ratio.aim = Aim(direction: .atLeast, limit: Self.ratioAim) }
+        ratio.aim = self.aim
         report.add(ratio)
     }
 }

@@ -7,7 +7,10 @@ final class DelayedNetwork {
     let places: [NodePlace]
     /// Where the load generator is.
     let hub: NetworkNamespace
-    private let carrier: DelayingSwitch
+    /// Each way.
+    let delayMilliseconds: Int
+    /// What carries the packets between the nodes.
+    let carrier: DelayingSwitch
 
     /// - Throws: where networks cannot be made, which takes root and the command `ip`.
     init(nodes: Int, delayMilliseconds: Int, in folder: TemporaryFolder) throws {
@@ -44,6 +47,7 @@ final class DelayedNetwork {
         }
         self.hub = hub
         self.places = places
+        self.delayMilliseconds = delayMilliseconds
         self.carrier = DelayingSwitch(devices, delayNanoseconds: UInt64(delayMilliseconds) * 1_000_000)
     }
 

@@ -19,6 +19,7 @@ final class DelayingSwitch: Sendable {
     private let devices: [Int32]
     private let delay: UInt64
     private let isOver = Atomic<Bool>(false)
+    private let recorded = Mutex(Lateness())
     private let finished = DispatchSemaphore(value: 0)
 
     /// - Parameter devices: open TUN devices without packet information; behind the device at offset n are the
@@ -27,9 +28,16 @@ final class DelayingSwitch: Sendable {
         self.devices = devices
         self.delay = delayNanoseconds
         Thread { [self] in
+            Self.bePunctual()
             self.run()
             self.finished.signal()
         }.start()
+    }
+
+    /// How late packets have left; the switch goes on counting from whatever is put here.
+    var lateness: Lateness {
+        get { self.recorded.withLock { $0 } }
+        set { self.recorded.withLock { $0 = newValue } }
     }
 
     /// Ends the thread; the networks are apart then.
@@ -57,6 +65,15 @@ final class DelayingSwitch: Sendable {
         return descriptor
     }
 
+    /// The servers fill the cores, and a packet that waits for one is slower than the link claims to be.
+    private static func bePunctual() {
+        GNUFunctions.setTimerSlack(nanoseconds: 1_000)
+        var parameters = sched_param()
+        parameters.sched_priority = 1
+        // Where that is not allowed, the lateness shows what it costs.
+        _ = pthread_setschedparam(pthread_self(), SCHED_FIFO, &parameters)
+    }
+
     private func run() {
         // All wait for the same time, so they leave in the order in which they came.
         var packets: [Packet] = []
@@ -64,12 +81,16 @@ final class DelayingSwitch: Sendable {
         var buffer = [UInt8](repeating: 0, count: Self.packetLimit)
         var watched = self.devices.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         while !self.isOver.load(ordering: .relaxed) {
-            let now = monotonicNanoseconds()
+            var now = monotonicNanoseconds()
             while first < packets.count, packets[first].due <= now {
                 let packet = packets[first]
+                let late = now - packet.due
                 // A device that takes nothing now loses the packet, as any network may.
                 _ = packet.bytes.withUnsafeBytes { write(self.devices[packet.target], $0.baseAddress, $0.count) }
+                self.recorded.withLock { $0.record(late) }
                 first += 1
+                // The receiver's work is done within the write, which takes its time.
+                now = monotonicNanoseconds()
             }
             if first > 1_024 {
                 packets.removeFirst(first)

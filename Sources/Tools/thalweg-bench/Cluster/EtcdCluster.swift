@@ -17,6 +17,9 @@ final class EtcdCluster {
         var meanMicroseconds = 0.0
         /// Processor time of the members, in cores.
         var cores = 0.0
+
+        /// The members' processor time for each put.
+        var processorMicroseconds: Double { self.cores * 1e6 / self.perSecond }
     }
 
     private struct Member {

@@ -4,7 +4,6 @@ import ProcessKit
 /// For how long nothing is acknowledged when the leader is killed, stopped or asked to hand over.
 struct FailoverMeasurement {
     private static let killMedianAim = 250.0
-    private static let killLongestAim = 1_000.0
     private static let orderedAim = 100.0
     private static let clients = 16
     /// What is looked at after each event, at least.
@@ -13,8 +12,10 @@ struct FailoverMeasurement {
     private static let lag = 20
 
     let kills: Int
-    /// Of each of the two ordered ways.
+    /// Of each of the two ordered ways, and of the rounds in which nothing is done.
     let orders: Int
+    /// Leaves out the ordered ways.
+    let killsOnly: Bool
 
     /// What is done to the leader.
     private enum Event: String {
@@ -39,9 +40,9 @@ struct FailoverMeasurement {
         let load = SteadyLoad(cluster, model, clients: Self.clients)
         try load.run(seconds: Self.windowSeconds)
         var found: [Event: Silences] = [:]
-        for (event, count) in [
-            (Event.none, self.orders), (.kill, self.kills), (.stop, self.orders), (.transfer, self.orders),
-        ] {
+        let events: [Event] = self.killsOnly ? [.none, .kill] : [.none, .kill, .stop, .transfer]
+        for event in events {
+            let count = event == .kill ? self.kills : self.orders
             for round in 1...count {
                 let text = try self.round(event, cluster, load, &found[event, default: Silences()])
                 Progress.line("cluster.failover.\(event), round \(round) of \(count): \(text)")
@@ -160,10 +161,10 @@ struct FailoverMeasurement {
             value: kills.last ?? 0,
             unit: .milliseconds
         )
-        longest.aim = Aim(direction: .atMost, limit: Self.killLongestAim)
+        longest.aim = .longestFailover
         report.add(longest)
         for (event, title) in [(Event.stop, "a graceful stop"), (.transfer, "a transfer of leadership")] {
-            let times = (found[event] ?? Silences()).longest.sorted()
+            guard let times = found[event]?.longest.sorted() else { continue }
             var measurement = Measurement(
                 id: "cluster.failover.\(event)",
                 title: "nothing acknowledged during \(title), longest",

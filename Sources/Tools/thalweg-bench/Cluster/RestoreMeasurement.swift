@@ -3,7 +3,6 @@ import ProcessKit
 
 /// How long an empty node takes to receive everything, beside a plain copy of as many bytes through TLS.
 struct RestoreMeasurement {
-    private static let ratioAim = 1.5
     private static let limitSeconds = 1_800.0
 
     let megabytes: Int
@@ -37,6 +36,7 @@ struct RestoreMeasurement {
             value: seconds,
             unit: .seconds
         )
+        restore.add("in all", Double(bytes) / 1e6, .megabytes)
         restore.add("state", Double(state) / 1e6, .megabytes)
         restore.add("history", Double(history) / 1e6, .megabytes)
         restore.add("log", Double(Files.allocatedBytes(in: node.data + "/log")) / 1e6, .megabytes)
@@ -68,7 +68,7 @@ struct RestoreMeasurement {
             value: seconds / copySeconds,
             unit: .ratio
         )
-        ratio.aim = Aim(direction: .atMost, limit: Self.ratioAim)
+        ratio.aim = .restore
         report.add(ratio)
     }
 

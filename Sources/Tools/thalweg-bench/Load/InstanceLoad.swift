@@ -49,6 +49,18 @@ final class InstanceLoad {
 
         /// Instances created and completed per second: the slower of the two.
         var rate: Double { self.seconds > 0 ? Double(min(self.created, self.completed)) / self.seconds : 0 }
+
+        /// The servers' processor time for each completed instance.
+        var processorMicroseconds: Double? {
+            guard let used = self.consumption, self.completed > 0 else { return nil }
+            return used.serverProcessorSeconds * 1e6 / Double(self.completed)
+        }
+
+        /// What arrived at the disk for each completed instance.
+        var diskBytes: Double? {
+            guard let bytes = self.consumption?.diskBytes, self.completed > 0 else { return nil }
+            return Double(bytes) / Double(self.completed)
+        }
     }
 
     private enum Work {

@@ -16,7 +16,7 @@ struct CrowdedThroughput {
     /// Instances a second on the empty server; nil for no aim.
     var rateAim: Double?
     /// How much of that rate should be left beside the waiting ones, in percent.
-    let ratioAim: Double
+    let ratioAim: Aim
 
     /// Measures on a server that has nothing to do yet.
     func run(_ model: Model, _ server: ServerProcess, _ report: inout Report) throws {
@@ -85,7 +85,7 @@ struct CrowdedThroughput {
             value: first.result.rate > 0 ? second.result.rate / first.result.rate * 100 : 0,
             unit: .percent
         )
-        ratio.aim = Aim(direction: .atLeast, limit: self.ratioAim)
+        ratio.aim = self.ratioAim
         report.add(ratio)
     }
 }

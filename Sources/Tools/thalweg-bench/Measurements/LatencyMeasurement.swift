@@ -4,8 +4,18 @@ struct LatencyMeasurement {
     /// A command may cost one empty request, one and a half syncs, and this.
     private static let allowanceMicroseconds = 100.0
 
+    /// Of each turn.
     let diskSeconds: Double
+    /// Of each turn.
     let requests: Int
+    /// In each of them all three take their turn: the disk's speed changes from one second to the next.
+    let rounds: Int
+
+    /// The microseconds that a command may take beside these times of an empty request and of a sync.
+    static func budget(empty: LatencyHistogram, sync: LatencyHistogram) -> Double {
+        let (emptyTime, syncTime) = (Double(empty.median) / 1e3, Double(sync.median) / 1e3)
+        return emptyTime + 1.5 * syncTime + Self.allowanceMicroseconds
+    }
 
     func run(
         _ launcher: ServerLauncher,
@@ -13,6 +23,28 @@ struct LatencyMeasurement {
         _ model: Model,
         _ report: inout Report
     ) throws {
+        let server = try launcher.start(data: folder.newPath("latency"))
+        defer { server.stop() }
+        let client = try SequentialClient(port: server.port)
+        _ = try model.deploy(client)
+        var turns = Rounds()
+        for round in 1...self.rounds {
+            Progress.line("latency, round \(round) of \(self.rounds)")
+            for turn in try self.round(client, folder, model) { turns.add(turn) }
+        }
+        for median in turns.medians { report.add(median) }
+        report.add(
+            try turns.ratio(
+                "latency.create.ratio",
+                "time of a creation to its budget",
+                of: "latency.create",
+                to: "latency.budget",
+                aim: .oneCommand
+            )
+        )
+    }
+
+    private func round(_ client: SequentialClient, _ folder: TemporaryFolder, _ model: Model) throws -> [Measurement] {
         let disk = try RawDisk.run(path: folder.newPath("disk"), seconds: self.diskSeconds)
         var sync = Measurement(
             id: "disk.fdatasync",
@@ -22,22 +54,20 @@ struct LatencyMeasurement {
         )
         sync.add("", disk.histogram)
         sync.add("calls", Double(disk.histogram.count), .count)
-        report.add(sync)
-
-        let server = try launcher.start(data: folder.newPath("latency"))
-        defer { server.stop() }
-        let client = try SequentialClient(port: server.port)
         let empty = try self.times(client, client.requests.post("/thalweg/v1/echo", model.creationBody), expected: 204)
-        report.add(self.measurement("latency.empty", "empty POST, one client in sequence, p50", empty))
-
-        _ = try model.deploy(client)
         let request = client.requests.post("/v2/process-instances", model.creationBody)
         let creation = try self.times(client, request, expected: 200)
-        var create = self.measurement("latency.create", "create an instance, one client in sequence, p50", creation)
-        let limit =
-            Double(empty.median) / 1e3 + 1.5 * Double(disk.histogram.median) / 1e3 + Self.allowanceMicroseconds
-        create.aim = Aim(direction: .atMost, limit: limit)
-        report.add(create)
+        return [
+            sync,
+            self.measurement("latency.empty", "empty POST, one client in sequence, p50", empty),
+            self.measurement("latency.create", "create an instance, one client in sequence, p50", creation),
+            Measurement(
+                id: "latency.budget",
+                title: "its budget: empty POST + 1.5 × fdatasync + 100 µs",
+                value: Self.budget(empty: empty, sync: disk.histogram),
+                unit: .microseconds
+            ),
+        ]
     }
 
     /// A tenth more requests come first and are not counted.

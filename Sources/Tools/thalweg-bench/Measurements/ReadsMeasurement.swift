@@ -3,14 +3,12 @@ struct ReadsMeasurement {
     private static let clients = 8
     /// Beside the load.
     private static let searchesPerSecond = 100
-    private static let costAimPercent = 5.0
-    private static let searchAimMilliseconds = 50.0
 
     let load: InstanceLoad.Settings
     /// How many have ended before anything is read; as many wait.
     let instances: Int
-    /// Counted seconds of reading alone.
-    let seconds: Double
+    /// Counted seconds of reading alone; nil leaves that out.
+    let seconds: Double?
     /// In each of them the load takes its turn alone and beside searches.
     let rounds: Int
 
@@ -35,7 +33,7 @@ struct ReadsMeasurement {
         _ = try first.run()
         var keys = first.instanceKeys
         let waiting = try self.createWaiting(model, server)
-        try self.readAlone(keys + waiting, server, &report)
+        if let seconds = self.seconds { try self.readAlone(keys + waiting, seconds, server, &report) }
 
         var turns = Turns()
         for round in 1...self.rounds {
@@ -59,8 +57,8 @@ struct ReadsMeasurement {
             .keys(definitionKey: definitionKey, state: "ACTIVE")
     }
 
-    private func readAlone(_ keys: [Int64], _ server: ServerProcess, _ report: inout Report) throws {
-        let readers = ReadLoad(clients: Self.clients, seconds: self.seconds)
+    private func readAlone(_ keys: [Int64], _ seconds: Double, _ server: ServerProcess, _ report: inout Report) throws {
+        let readers = ReadLoad(clients: Self.clients, seconds: seconds)
         let writer = RequestWriter(Endpoint(port: server.port))
         let gets = keys.shuffled().map { writer.get("/v2/process-instances/\($0)") }
         let got = try readers.run(gets, port: server.port) { answer in
@@ -117,7 +115,7 @@ struct ReadsMeasurement {
             medianOf: costs,
             unit: .percent
         )
-        cost.aim = Aim(direction: .atMost, limit: Self.costAimPercent)
+        cost.aim = .searchCost
         for (name, results) in [("alone", turns.alone), ("beside searches", turns.searched)] {
             let rates = results.map(\.rate).sorted()
             cost.add("created and completed \(name)", rates[rates.count / 2], .perSecond)
@@ -131,7 +129,7 @@ struct ReadsMeasurement {
             value: Double(middle.times.p99) / 1e6,
             unit: .milliseconds
         )
-        search.aim = Aim(direction: .atMost, limit: Self.searchAimMilliseconds)
+        search.aim = .busySearch
         search.add("p50", Double(middle.times.median) / 1e6, .milliseconds)
         search.add("max", Double(middle.times.max) / 1e6, .milliseconds)
         search.add("searches", middle.perSecond, .perSecond)

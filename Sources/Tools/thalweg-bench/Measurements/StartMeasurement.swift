@@ -1,7 +1,6 @@
 /// How fast a server is there, and what it needs when nobody uses it.
 struct StartMeasurement {
-    private static let startAimMilliseconds = 100.0
-    private static let idleAimMegabytes = 60.0
+    private static let startAim = Aim(direction: .atMost, limit: 100)
     private static let idleSeconds = 2.0
 
     let count: Int
@@ -14,12 +13,17 @@ struct StartMeasurement {
         _ report: inout Report
     ) throws {
         let empty = try StartUp.times(launcher, count: self.count) { folder.newPath("empty") }
-        let aim = Self.startAimMilliseconds
+        let aim = Self.startAim
         report.add(Self.measurement("start.empty", "start to ready, empty folder, median", empty, aim: aim))
         if let filledFolder {
             let filled = try StartUp.times(launcher, count: self.count) { filledFolder }
             report.add(Self.measurement("start.filled", "start to ready, filled folder, median", filled, aim: aim))
         }
+        report.add(try Self.idleMemory(launcher, folder))
+    }
+
+    /// The size of a server with an empty folder that nobody uses.
+    static func idleMemory(_ launcher: ServerLauncher, _ folder: TemporaryFolder) throws -> Measurement {
         let (server, _) = try StartUp.run(launcher, data: folder.newPath("idle"))
         defer { server.stop() }
         try pause(seconds: Self.idleSeconds)
@@ -32,21 +36,21 @@ struct StartMeasurement {
             value: Double(bytes) / 1e6,
             unit: .megabytes
         )
-        idle.aim = Aim(direction: .atMost, limit: Self.idleAimMegabytes)
-        report.add(idle)
+        idle.aim = .idleMemory
+        return idle
     }
 
     /// - Parameters:
     ///   - seconds: of each start, in order of size.
-    ///   - aim: milliseconds that the median should not exceed.
-    static func measurement(_ id: String, _ title: String, _ seconds: [Double], aim: Double) -> Measurement {
+    ///   - aim: of the median, in milliseconds.
+    static func measurement(_ id: String, _ title: String, _ seconds: [Double], aim: Aim) -> Measurement {
         var measurement = Measurement(
             id: id,
             title: title,
             value: seconds[seconds.count / 2] * 1e3,
             unit: .milliseconds
         )
-        measurement.aim = Aim(direction: .atMost, limit: aim)
+        measurement.aim = aim
         measurement.add("shortest", (seconds.first ?? 0) * 1e3, .milliseconds)
         measurement.add("longest", (seconds.last ?? 0) * 1e3, .milliseconds)
         measurement.add("starts", Double(seconds.count), .count)

@@ -11,7 +11,7 @@ struct ThroughputMeasurement {
     )
     private static let rateAim = 3_000.0
     /// With waiting instances the rate may fall by less than a tenth.
-    private static let ratioAim = 90.0
+    private static let ratioAim = Aim(direction: .atLeast, limit: 90)
 
     let load: InstanceLoad.Settings
     let waiting: Int
@@ -50,13 +50,10 @@ struct ThroughputMeasurement {
         if let used = result.consumption, result.seconds > 0, result.completed > 0 {
             measurement.add("server", used.serverProcessorSeconds / result.seconds, .cores)
             measurement.add("load generator", used.ownProcessorSeconds / result.seconds, .cores)
-            let completed = Double(result.completed)
-            measurement.add("server per instance", used.serverProcessorSeconds * 1e6 / completed, .microseconds)
-            measurement.add("written per instance", Double(used.writtenBytes) / completed, .bytes)
-            if let diskBytes = used.diskBytes {
-                measurement.add("disk per instance", Double(diskBytes) / completed, .bytes)
-            }
+            measurement.add("written per instance", Double(used.writtenBytes) / Double(result.completed), .bytes)
         }
+        if let time = result.processorMicroseconds { measurement.add("server per instance", time, .microseconds) }
+        if let bytes = result.diskBytes { measurement.add("disk per instance", bytes, .bytes) }
         return measurement
     }
 

@@ -9,10 +9,6 @@ struct WaitingMeasurement {
         beside: "waiting.million",
         ratio: "waiting.ratio"
     )
-    private static let ratioAim = 97.0
-    private static let memoryAimMegabytes = 250.0
-    private static let folderAimMegabytes = 500.0
-    private static let restartAimMilliseconds = 300.0
     /// Longer than changes of the state rest in memory alone.
     private static let restSeconds = 10.0
 
@@ -35,12 +31,12 @@ struct WaitingMeasurement {
             names: Self.names,
             load: self.load,
             waiting: self.waiting,
-            ratioAim: Self.ratioAim
+            ratioAim: .besideWaiting
         )
         try throughput.run(model, server, &report)
 
         var memory = try ThroughputMeasurement.memory("waiting.memory", server, data)
-        memory.aim = Aim(direction: .atMost, limit: Self.memoryAimMegabytes)
+        memory.aim = .waitingMemory
         try pause(seconds: Self.restSeconds)
         if let idle = ProcessFacts(processID: server.processID).residentBytes {
             memory.add("idle", Double(idle) / 1e6, .megabytes)
@@ -55,7 +51,7 @@ struct WaitingMeasurement {
                 "waiting.restart",
                 "start to ready with all of them, median",
                 seconds,
-                aim: Self.restartAimMilliseconds
+                aim: .waitingRestart
             )
         )
     }
@@ -67,7 +63,7 @@ struct WaitingMeasurement {
             value: Double(Files.allocatedBytes(in: data)) / 1e6,
             unit: .megabytes
         )
-        size.aim = Aim(direction: .atMost, limit: Self.folderAimMegabytes)
+        size.aim = .waitingFolder
         for part in ["state", "history", "log"] {
             size.add(part, Double(Files.allocatedBytes(in: "\(data)/\(part)")) / 1e6, .megabytes)
         }

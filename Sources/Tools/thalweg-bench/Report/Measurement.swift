@@ -65,11 +65,21 @@ struct Aim {
 
     let direction: Direction
     let limit: Double
+    /// The worst value that will still do, if there is one.
+    var floor: Double?
 
-    func isMet(by value: Double) -> Bool {
+    /// What people read in front of the limit.
+    var sign: String { self.direction == .atLeast ? "≥ " : "≤ " }
+
+    func isMet(by value: Double) -> Bool { self.reaches(value, self.limit) }
+
+    /// Whether a value is no worse than the floor; without a floor nothing less than the aim will do.
+    func isFloorMet(by value: Double) -> Bool { self.reaches(value, self.floor ?? self.limit) }
+
+    private func reaches(_ value: Double, _ bound: Double) -> Bool {
         switch self.direction {
-        case .atLeast: value >= self.limit
-        case .atMost: value <= self.limit
+        case .atLeast: value >= bound
+        case .atMost: value <= bound
         }
     }
 

@@ -38,13 +38,10 @@ struct Report {
                 Self.metText(measurement),
             ]
         }
-        let header = ["measurement", "value", "aim", "met"]
-        let widths = header.indices.map { column in
-            ([header] + rows).map { $0[column].count }.max() ?? 0
-        }
-        var lines = [Self.line(header, widths), String(repeating: "-", count: widths.reduce(0, +) + 6)]
-        for (row, measurement) in zip(rows, self.measurements) {
-            lines.append(Self.line(row, widths))
+        let aligned = Self.aligned([["measurement", "value", "aim", "met"]] + rows, numbers: 1...2)
+        var lines = Array(aligned.prefix(2))
+        for (line, measurement) in zip(aligned.dropFirst(2), self.measurements) {
+            lines.append(line)
             lines += Self.detailLines(measurement.details)
         }
         for omission in self.omissions { lines.append("NOT MEASURED: \(omission.id): \(omission.reason)") }
@@ -55,21 +52,35 @@ struct Report {
 
     private static func aimText(_ measurement: Measurement) -> String {
         guard let aim = measurement.aim else { return "-" }
-        return (aim.direction == .atLeast ? "≥ " : "≤ ") + measurement.unit.text(aim.limit)
+        return aim.sign + measurement.unit.text(aim.limit)
     }
 
     private static func metText(_ measurement: Measurement) -> String {
         guard let aim = measurement.aim else { return "-" }
         if aim.isMet(by: measurement.value) { return "yes" }
-        return "no (\(Unit.percent.text(aim.share(of: measurement.value) * 100)) of it)"
+        let missed = "no (\(Unit.percent.text(aim.share(of: measurement.value) * 100)) of it)"
+        guard let floor = aim.floor else { return missed }
+        let side = aim.isFloorMet(by: measurement.value) ? "but" : "nor"
+        return "\(missed), \(side) the floor of \(measurement.unit.text(floor))"
     }
 
-    private static func line(_ cells: [String], _ widths: [Int]) -> String {
+    /// A line for each row, and a rule under the first.
+    /// - Parameter rows: at least one, all of the same length.
+    /// - Parameter numbers: the columns that hold numbers.
+    static func aligned(_ rows: [[String]], numbers: ClosedRange<Int>) -> [String] {
+        let widths = rows[0].indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
+        var lines = rows.map { Self.line($0, widths, numbers) }
+        let gaps = 2 * (widths.count - 1)
+        lines.insert(String(repeating: "-", count: widths.reduce(gaps, +)), at: 1)
+        return lines
+    }
+
+    private static func line(_ cells: [String], _ widths: [Int], _ numbers: ClosedRange<Int>) -> String {
         var text = ""
         for (column, cell) in cells.enumerated() {
             let padding = String(repeating: " ", count: widths[column] - cell.count)
             // Numbers stand right, words left.
-            let isRight = column == 1 || column == 2
+            let isRight = numbers.contains(column)
             text += (column > 0 ? "  " : "") + (isRight ? padding + cell : cell + padding)
         }
         while text.last == " " { text.removeLast() }
@@ -173,6 +184,11 @@ struct Report {
             writer.key("limit")
             writer.double(aim.limit)
             writer.member("isMet", aim.isMet(by: measurement.value))
+            if let floor = aim.floor {
+                writer.key("floor")
+                writer.double(floor)
+                writer.member("isFloorMet", aim.isFloorMet(by: measurement.value))
+            }
             writer.endObject()
         }
         writer.key("details")

@@ -5,11 +5,19 @@ enum GNUFunctions {
     private typealias SetNamespace = @convention(c) (Int32, Int32) -> Int32
     private typealias Poll =
         @convention(c) (UnsafeMutablePointer<pollfd>?, nfds_t, UnsafePointer<timespec>?, OpaquePointer?) -> Int32
+    private typealias Control = @convention(c) (Int32, UInt, UInt, UInt, UInt) -> Int32
 
     private static let setNamespaceFunction: SetNamespace? = dlsym(nil, "setns").map {
         unsafeBitCast($0, to: SetNamespace.self)
     }
     private static let pollFunction: Poll? = dlsym(nil, "ppoll").map { unsafeBitCast($0, to: Poll.self) }
+    private static let controlFunction: Control? = dlsym(nil, "prctl").map { unsafeBitCast($0, to: Control.self) }
+
+    /// Asks the kernel to wake this thread at most so much later than it wants to be woken.
+    static func setTimerSlack(nanoseconds: UInt) {
+        let option: Int32 = 29  // PR_SET_TIMERSLACK
+        _ = Self.controlFunction?(option, nanoseconds, 0, 0, 0)
+    }
 
     /// setns(2): whether it worked.
     static func setNamespace(_ descriptor: Int32, kind: Int32) -> Bool {

@@ -1,0 +1,33 @@
+/// The aims for speed and size, which ``SpeedSummary`` lists; each has the unit of its measurement.
+extension Aim {
+    /// Instances of three nodes to puts of etcd.
+    static let throughput = Aim(direction: .atLeast, limit: 1, floor: 0.6)
+    /// Commands of one client to its puts.
+    static let inSequence = Aim(direction: .atLeast, limit: 1.2, floor: 1)
+    /// Instances to puts over delayed links.
+    static let delayedThroughput = Aim(direction: .atLeast, limit: 1, floor: 0.7)
+    /// The time of a command on one node to its budget.
+    static let oneCommand = Aim(direction: .atMost, limit: 1, floor: 1.15)
+    /// The processor time of an instance to that of a put: 190 and 330 µs where a put takes 187 (decision 203).
+    static let processorTime = Aim(direction: .atMost, limit: 190.0 / 187.0, floor: 330.0 / 187.0)
+    /// Bytes that three nodes write for an instance.
+    static let diskBytes = Aim(direction: .atMost, limit: 6_000, floor: 12_000)
+    /// Percent of the rate that are left beside a million waiting instances.
+    static let besideWaiting = Aim(direction: .atLeast, limit: 97, floor: 93)
+    /// The time that an empty node takes to that of a copy through TLS.
+    static let restore = Aim(direction: .atMost, limit: 1.3, floor: 2)
+    /// Milliseconds without an acknowledgement after the worst kill of a leader.
+    static let longestFailover = Aim(direction: .atMost, limit: 50, floor: 100)
+    /// Percent of its rate that searches cost the load.
+    static let searchCost = Aim(direction: .atMost, limit: 5, floor: 15)
+    /// Milliseconds of a search beside the load, p99.
+    static let busySearch = Aim(direction: .atMost, limit: 50, floor: 200)
+    /// Megabytes of an idle server.
+    static let idleMemory = Aim(direction: .atMost, limit: 40, floor: 60)
+    /// Megabytes of a server with a million waiting instances, at its peak.
+    static let waitingMemory = Aim(direction: .atMost, limit: 250, floor: 400)
+    /// Megabytes of its data folder.
+    static let waitingFolder = Aim(direction: .atMost, limit: 500, floor: 900)
+    /// Milliseconds of its restart.
+    static let waitingRestart = Aim(direction: .atMost, limit: 300, floor: 1_000)
+}

@@ -1,0 +1,158 @@
+import ArgumentParser
+import Glibc
+
+/// The parts of the other commands that the aims for speed and size are about, in one run.
+struct SpeedCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "speed",
+        abstract: "The aims for speed and size in one run, each judged by its aim and its floor.",
+        discussion: """
+            EXAMPLES
+              thalweg-bench speed --json result.json
+              thalweg-bench speed --quick
+              thalweg-bench speed --only throughput --only latency --turns 5
+
+            Needs what 'cluster' needs. When a part fails, the others go on.
+            """
+    )
+
+    /// The parts of a run, in their order.
+    enum Part: String, CaseIterable, ExpressibleByArgument {
+        /// Many clients of three nodes beside etcd: rate, processor time and bytes.
+        case throughput
+        /// One client of three nodes, beside etcd.
+        case sequence
+        /// Many clients beside etcd, over delayed links.
+        case delay
+        /// An empty node, beside a copy through TLS.
+        case restore
+        /// The leader is killed.
+        case failover
+        /// One command on one node, beside its budget.
+        case latency
+        /// Searches beside the full load.
+        case reads
+        /// The memory of an idle server.
+        case idle
+        /// A million waiting instances.
+        case waiting
+    }
+
+    /// A node takes about 1.3 times the size of its variables, so this makes a restore of 2 GB.
+    private static let restoreMegabytes = 1_550
+
+    @OptionGroup var options: BenchOptions
+
+    @Option(help: "Measure this part alone; may be given several times.")
+    var only: [Part] = []
+
+    @Option(help: "Counted seconds of each turn; half of them in 'sequence' and 'delay', twice as many in 'waiting'.")
+    var seconds = 8.0
+
+    @Option(help: "Rounds in which what is compared takes turns; three times as many in 'latency'.")
+    var turns = 3
+
+    func validate() throws {
+        guard self.seconds >= 2, self.seconds <= 1800, (1...100).contains(self.turns) else {
+            throw ValidationError(
+                "Expected 2 to 1,800 seconds and 1 to 100 turns, but got \(self.seconds) and \(self.turns)"
+            )
+        }
+    }
+
+    /// Those that were asked for, each once.
+    var parts: [Part] { Part.allCases.filter { self.only.isEmpty || self.only.contains($0) } }
+
+    func run() throws {
+        var failed: [Part] = []
+        var summary = ""
+        var isComplete = true
+        try self.options.report { report, folder, launcher in
+            failed = try Self.attempt(self.parts, &report) { part, report in
+                // What one part leaves behind must not be written to the disk at the expense of the next.
+                let own = try TemporaryFolder(in: folder.newPath(part.rawValue))
+                defer { own.remove() }
+                sync()
+                try self.measure(part, &report, own, launcher)
+            }
+            summary = SpeedSummary.text(of: report)
+            isComplete = report.omissions.isEmpty
+        }
+        print("\n" + summary)
+        guard failed.isEmpty else {
+            let names = failed.map(\.rawValue).joined(separator: ", ")
+            throw BenchError("Expected all parts to be measured, but these failed: \(names). See NOT MEASURED above")
+        }
+        if !isComplete { throw ExitCode(3) }
+    }
+
+    /// Measures one part after the other, and notes in the report why one failed.
+    /// - Returns: the parts that failed.
+    /// - Throws: when the program is interrupted.
+    static func attempt(
+        _ parts: [Part],
+        _ report: inout Report,
+        _ measure: (Part, inout Report) throws -> Void
+    ) throws -> [Part] {
+        var failed: [Part] = []
+        for part in parts {
+            let start = monotonicNanoseconds()
+            do {
+                try measure(part, &report)
+            } catch {
+                try Interruption.check()
+                report.omit(part.rawValue, "\(error)")
+                failed.append(part)
+            }
+            Progress.line("'\(part.rawValue)' took \(Unit.seconds.text((monotonicNanoseconds() - start).seconds))")
+        }
+        return failed
+    }
+
+    /// Leaves the set-up to the command that a part comes from, with the defaults of that command.
+    private func measure(
+        _ part: Part,
+        _ report: inout Report,
+        _ folder: TemporaryFolder,
+        _ launcher: ServerLauncher
+    ) throws {
+        switch part {
+        case .throughput: try self.cluster(.throughput).measure(&report, folder, launcher)
+        case .sequence: try self.cluster(.sequence).measure(&report, folder, launcher)
+        case .delay: try self.cluster(.delay).measure(&report, folder, launcher)
+        case .restore: try self.cluster(.restore).measure(&report, folder, launcher)
+        case .failover: try self.cluster(.failover).measure(&report, folder, launcher)
+        case .latency:
+            var command = try RunCommand.parse([])
+            command.options = self.options
+            command.only = [.latency]
+            command.turns = 3 * self.turns
+            try command.measure(&report, folder, launcher)
+        case .reads:
+            var command = try ReadsCommand.parse([])
+            command.options = self.options
+            command.besideLoadOnly = true
+            command.seconds = self.seconds
+            command.turns = self.turns
+            try command.measure(&report, folder, launcher)
+        case .idle: report.add(try StartMeasurement.idleMemory(launcher, folder))
+        case .waiting:
+            var command = try WaitingCommand.parse([])
+            command.options = self.options
+            command.seconds = 2 * self.seconds
+            try command.measure(&report, folder, launcher)
+        }
+    }
+
+    private func cluster(_ part: ClusterCommand.Part) throws -> ClusterCommand {
+        var command = try ClusterCommand.parse([])
+        command.options = self.options
+        command.only = [part]
+        command.killsOnly = true
+        command.megabytes = Self.restoreMegabytes
+        // Delayed links are measured with two loads, in the time of one.
+        command.seconds = part == .delay ? self.seconds / 2 : self.seconds
+        command.turns = self.turns
+        return command
+    }
+}
