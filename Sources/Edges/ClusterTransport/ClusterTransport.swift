@@ -7,7 +7,7 @@ import Synchronization
 /// How a node talks to the others of its cluster: over TLS 1.3 with certificates on both sides, on three streams per
 /// direction, with everything that waits bounded.
 ///
-/// One libuv loop on a thread of its own does all of it; every call here may come from any thread. Messages of
+/// One libuv loop does all of it; every call here may come from any thread. Messages of
 /// consensus may be lost, as the protocol allows; requests tell whether they may have been carried out.
 package final class ClusterTransport: Sendable {
     /// The TCP port it listens on.
@@ -134,7 +134,11 @@ package final class ClusterTransport: Sendable {
             }
         }
         let (queued, unreachable) = (frames, dropped)
-        self.loop.post { $0.send(queued, dropped: unreachable) }
+        self.loop.write(
+            bytes: queued.reduce(0) { $0 + $1.frame.byteCount },
+            if: { core in unreachable.isEmpty && queued.allSatisfy { core.isIdle(.consensus, to: $0.node) } },
+            { $0.send(queued, dropped: unreachable) }
+        )
     }
 
     // MARK: Requests
@@ -186,7 +190,8 @@ package final class ClusterTransport: Sendable {
             return finish(.failure(error))
         }
         let milliseconds = timeout.wholeMilliseconds
-        let isPosted = self.loop.post { core in
+        let isPlain = { (core: TransportCore) in !ticket.isCancelled.isSet && core.canAsk(node, bytes: payload.count) }
+        let isPosted = self.loop.write(bytes: payload.count, if: isPlain) { core in
             guard !ticket.isCancelled.isSet else { return finish(.failure(TransportError(.notSent, "Nobody waits"))) }
             core.ask(frame, id: ticket.id, of: node, timeoutMilliseconds: milliseconds, finish: finish)
         }
@@ -284,6 +289,9 @@ package final class ClusterTransport: Sendable {
 
     /// Closes everything as the crash of the process would, for tests.
     func debugAbort() { self.loop.post { $0.abort() } }
+
+    /// Whether a caller has written anything itself, for tests.
+    var debugHasStandIn: Bool { self.loop.debugHasStandIn }
 }
 
 /// Whether something was cancelled, for a job that may run before or after it.

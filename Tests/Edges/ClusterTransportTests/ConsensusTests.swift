@@ -37,4 +37,54 @@ import Testing
         await first.transport.stop()
         await second.transport.stop()
     }
+
+    @Test func `a message to an idle connection is written by its sender`() async throws {
+        let authority = try TestAuthority.shared.get()
+        let (first, second) = (try TestNode(1, authority), try TestNode(2, authority))
+        await TestNode.connect(first, second)
+
+        // Now and then the loop's thread is awake, and does it.
+        for count in 1...1_000 where !first.transport.debugHasStandIn {
+            first.transport.send([first.message(to: 2)])
+            await second.recorder.waitForMessages(count)
+        }
+
+        #expect(first.transport.debugHasStandIn)
+        await first.transport.stop()
+        await second.transport.stop()
+    }
+
+    @Test func `messages keep their order, whether their senders write them or the loop does`() async throws {
+        let authority = try TestAuthority.shared.get()
+        let (first, second) = (try TestNode(1, authority), try TestNode(2, authority))
+        await TestNode.connect(first, second)
+        let (terms, count) = (UInt64(1)...4, UInt64(200))
+
+        await withTaskGroup(of: Void.self) { senders in
+            for term in terms {
+                senders.addTask {
+                    for index in 1...count {
+                        // Large ones always go by the loop.
+                        let payload = [UInt8](repeating: 7, count: index % 20 == 0 ? 40_000 : 10)
+                        let entry = LogEntry(term: Term(term), index: LogIndex(index + 1), payload: payload)
+                        let previous = EntryID(term: Term(term), index: LogIndex(index))
+                        let request = AppendRequest(previous: previous, commit: .zero, entries: [entry])
+                        first.transport.send([first.message(to: 2, term: term, .appendRequest(request))])
+                        await second.recorder.waitForMessages(Int(index) / 2)
+                    }
+                }
+            }
+        }
+        await second.recorder.waitForMessages(terms.count * Int(count))
+
+        for term in terms {
+            let indexes = Recorder.messages(second.recorder.events).compactMap { message -> LogIndex? in
+                guard message.term == Term(term), case .appendRequest(let request) = message.body else { return nil }
+                return request.previous.index
+            }
+            #expect(indexes == (1...count).map { LogIndex($0) })
+        }
+        await first.transport.stop()
+        await second.transport.stop()
+    }
 }

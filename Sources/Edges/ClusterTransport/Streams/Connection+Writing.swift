@@ -4,6 +4,9 @@ extension Connection {
     /// How much is encrypted at once: enough to be fast, little enough to let other connections have their turn.
     private static let chunkBytes = 256 << 10
 
+    /// Whether what is queued now would leave at once.
+    var isIdle: Bool { self.isReady && !self.isWriting && self.outbox.isEmpty }
+
     /// Encrypts and sends what waits, as far as the socket takes it. The rest follows by itself.
     func flush() {
         self.isTouched = false
@@ -11,7 +14,7 @@ extension Connection {
         // The first round is written right here, the second through the loop, so that others get their turn.
         for isFirst in [true, false] {
             if self.phase == .ready || self.phase == .closing || self.phase == .waitingForHello {
-                guard self.encrypt(tls) else { return self.close(.failed("Expected to encrypt, but got an error")) }
+                guard self.encrypt(tls) else { return self.failWriting("Expected to encrypt, but got an error") }
             }
             let count = self.takeOutput(tls)
             guard count > 0 else { break }
@@ -50,7 +53,7 @@ extension Connection {
             var buffer = uv_buf_init(start, UInt32(count))
             let result = uv_try_write(self.streamHandle, &buffer, 1)
             if result < 0, result != UV_EAGAIN.rawValue {
-                self.close(.failed("Expected to write, but got: \(EventLoop.text(of: result))"))
+                self.failWriting("Expected to write, but got: \(EventLoop.text(of: result))")
                 return false
             }
             written = Int(max(0, result))
@@ -64,11 +67,18 @@ extension Connection {
         }
         if code != 0 {
             Unmanaged.passUnretained(self).release()
-            self.close(.failed("Expected to write, but got: \(EventLoop.text(of: code))"))
+            self.failWriting("Expected to write, but got: \(EventLoop.text(of: code))")
             return false
         }
         self.isWriting = true
         return false
+    }
+
+    /// Nothing more is written. The loop's own thread closes the connection, since that calls the node.
+    private func failWriting(_ reason: String) {
+        self.isWriting = true
+        let serial = self.serial
+        self.core.loop.post { $0.connections[serial]?.close(.failed(reason)) }
     }
 
     private func wrote(_ status: Int32) {
@@ -86,7 +96,7 @@ extension Connection {
         self.hasShutDown = true
         tls.end()
         let count = self.takeOutput(tls)
-        if count > 0, !self.write(count, isFirst: true), self.phase == .closed { return }
+        if count > 0 { _ = self.write(count, isFirst: true) }
         let request = UnsafeMutablePointer<uv_shutdown_t>.allocate(capacity: 1)
         // The system may refuse when the peer is gone already; the end of the stream then comes by reading.
         let code = uv_shutdown(request, self.streamHandle) { request, _ in request?.deallocate() }

@@ -32,18 +32,16 @@ final class RequestTable {
 
     init(_ loop: EventLoop) { self.timer = LoopTimer(loop) }
 
+    /// The timer runs until it finds nothing: to start it for each request would wake the loop each time.
     func add(_ request: PendingRequest, id: UInt64, onSweep: @escaping () -> Void) {
-        if self.pending.isEmpty {
-            self.timer.start(after: Self.sweepMilliseconds, repeating: Self.sweepMilliseconds, onSweep)
-        }
         self.pending[id] = request
+        guard !self.timer.isActive else { return }
+        self.timer.start(after: Self.sweepMilliseconds, repeating: Self.sweepMilliseconds) { [unowned self] in
+            if self.pending.isEmpty { self.timer.stop() } else { onSweep() }
+        }
     }
 
-    func remove(_ id: UInt64) -> PendingRequest? {
-        let request = self.pending.removeValue(forKey: id)
-        if self.pending.isEmpty { self.timer.stop() }
-        return request
-    }
+    func remove(_ id: UInt64) -> PendingRequest? { self.pending.removeValue(forKey: id) }
 
     func close() { self.timer.close() }
 }
@@ -73,6 +71,15 @@ extension TransportCore {
         self.requests.add(request, id: id) { [unowned self] in self.sweepRequests() }
         connection.enqueue(frame)
         self.touch(connection)
+    }
+
+    /// Whether a payload is surely not refused for its size by an idle connection.
+    fileprivate func fits(_ bytes: Int) -> Bool { bytes + 64 <= min(self.limits.frameBytes, self.limits.queuedBytes) }
+
+    /// Whether a request would leave at once.
+    func canAsk(_ node: NodeID, bytes: Int) -> Bool {
+        guard let peer = self.peers[node], !self.isStopping, self.fits(bytes) else { return false }
+        return peer.outstandingRequests < self.limits.outstandingRequests && self.isIdle(.requests, to: node)
     }
 
     /// The caller does not wait any more.
@@ -165,7 +172,8 @@ extension TransportCore {
         let loop = self.loop
         let serial = connection.serial
         let request = IncomingRequest(peer: node, payload: payload) { payload in
-            loop.post { core in
+            let bytes = payload?.count ?? 0
+            loop.write(bytes: bytes, if: { $0.fits(bytes) && $0.connections[serial]?.isIdle == true }) { core in
                 guard let connection = core.connections[serial], connection.incomingRequests[id] != nil else { return }
                 core.answer(id, payload, on: connection)
                 core.touch(connection)
