@@ -11,13 +11,10 @@ extension StateReader {
         _ unsaved: UnsavedSearch?,
         end: ContinuousClock.Instant
     ) throws -> Int? {
+        if self.crowded.contains(query, sources) { return Self.countLimit + 1 }
         self.deadline.set(end)
         do {
             let ended = sources.isEmpty ? [] : try self.endedInstances(sources, unsaved)
-            // What is known of the history may be enough: then nothing has to be counted.
-            if let ended, self.counted.isEnough(query, sources, Self.countLimit + 1 + ended.count) {
-                return Self.countLimit + 1
-            }
             var total = try self.countSaved(query, unsaved)
             for source in sources where total <= Self.countLimit {
                 let limit = Self.countLimit + 1 - total
@@ -43,32 +40,21 @@ extension StateReader {
         _ limit: Int,
         _ unsaved: UnsavedSearch?
     ) throws -> Int {
+        let all = try database.total(query, limit: Self.countLimit + 1)
+        // Those that the live state has as well count there, so the total is at least as large.
+        if all > Self.countLimit {
+            if query.table.view == .processInstance { self.crowded.note(query, source) }
+            return limit
+        }
+        if all == 0 { return 0 }
         // To look up each instance takes ten times as long.
         guard let ended else {
             return try database.count(query, limit: limit) {
                 try !(unsaved?.hides($0, inHistory: true) ?? false) && !self.live.containsInstance($0)
             }
         }
-        let all = try self.count(query, database, source, atLeast: limit + ended.count)
-        if all == 0 || ended.isEmpty { return min(all, limit) }
-        return all >= limit + ended.count ? limit : try database.count(query, limit: limit, besides: ended)
-    }
-
-    /// The number of rows in a part of the history, whether or not the live state has them, too; any number from
-    /// `wanted` on for a larger one. No ended instance ever changes and few are deleted, so what was counted once is
-    /// known for a while.
-    private func count(
-        _ query: SearchQuery,
-        _ database: SearchDatabase,
-        _ source: Source,
-        atLeast wanted: Int
-    ) throws -> Int {
-        guard query.table.view == .processInstance else { return try database.count(query, limit: wanted) }
-        let question = CountedPartitions.Question(sql: query.count(), source: source)
-        if let known = self.counted.answer(question, wanted) { return known }
-        let count = try database.count(query, limit: max(wanted, 5 * Self.countLimit))
-        self.counted.note(question, count)
-        return count
+        if ended.isEmpty { return min(all, limit) }
+        return all - ended.count >= limit ? limit : try database.count(query, limit: limit, besides: ended)
     }
 
     /// The number of rows that are not in the history.
@@ -100,32 +86,30 @@ extension StateReader {
     }
 }
 
-/// What was counted in the history lately.
-struct CountedPartitions {
-    struct Question: Hashable {
+/// The parts of the history that had more rows for a query than are counted. No ended instance ever changes and few are
+/// deleted, so that stays true for a while. Smaller numbers are never kept here: they grow at any moment.
+struct CrowdedPartitions {
+    private struct Question: Hashable {
         var sql: SQLText
         var source: StateReader.Source
     }
 
     private static let limit = 100
+    private static let lifetime = Duration.seconds(60)
 
-    private var counts: [Question: (count: Int, time: ContinuousClock.Instant)] = [:]
+    private var times: [Question: ContinuousClock.Instant] = [:]
 
-    /// Whether some part of the history is known to have so many.
-    func isEnough(_ query: SearchQuery, _ sources: [StateReader.Source], _ wanted: Int) -> Bool {
-        guard !self.counts.isEmpty else { return false }
+    /// Whether one of these parts is known to be too many by itself.
+    func contains(_ query: SearchQuery, _ sources: [StateReader.Source]) -> Bool {
+        guard !self.times.isEmpty else { return false }
         let sql = query.count()
-        return sources.contains { self.answer(Question(sql: sql, source: $0), wanted) ?? 0 >= wanted }
+        return sources.contains { source in
+            self.times[Question(sql: sql, source: source)].map { .now - $0 < Self.lifetime } ?? false
+        }
     }
 
-    /// The number; nil if it is time to count again, in the hope that there are more by now.
-    func answer(_ question: Question, _ wanted: Int) -> Int? {
-        guard let known = self.counts[question] else { return nil }
-        return .now - known.time < .seconds(known.count >= wanted ? 60 : 1) ? known.count : nil
-    }
-
-    mutating func note(_ question: Question, _ count: Int) {
-        if self.counts.count >= Self.limit { self.counts = [:] }
-        self.counts[question] = (count, .now)
+    mutating func note(_ query: SearchQuery, _ source: StateReader.Source) {
+        if self.times.count >= Self.limit { self.times = [:] }
+        self.times[Question(sql: query.count(), source: source)] = .now
     }
 }

@@ -30,7 +30,7 @@ final class StateReader: @unchecked Sendable {
         var lastUse: UInt64
     }
 
-    var counted = CountedPartitions()
+    var crowded = CrowdedPartitions()
     let live: SearchDatabase
     private let history: HistoryFolder?
     let deadline = Deadline()

@@ -46,10 +46,10 @@ struct SpeedCommand: ParsableCommand {
     @Option(help: "Measure this part alone; may be given several times.")
     var only: [Part] = []
 
-    @Option(help: "Counted seconds of each turn; half of them in 'sequence' and 'delay', twice as many in 'waiting'.")
+    @Option(help: "Counted seconds of each turn; half in 'sequence', 'delay' and 'reads', twice in 'waiting'.")
     var seconds = 8.0
 
-    @Option(help: "Rounds in which what is compared takes turns; three times as many in 'latency'.")
+    @Option(help: "Rounds in which what is compared takes turns; three times as many in 'latency' and 'reads'.")
     var turns = 3
 
     func validate() throws {
@@ -132,8 +132,9 @@ struct SpeedCommand: ParsableCommand {
             var command = try ReadsCommand.parse([])
             command.options = self.options
             command.besideLoadOnly = true
-            command.seconds = self.seconds
-            command.turns = self.turns
+            // The cost is a small difference between two rates, so it takes more rounds.
+            command.seconds = self.seconds / 2
+            command.turns = 3 * self.turns
             try command.measure(&report, folder, launcher)
         case .idle: report.add(try StartMeasurement.idleMemory(launcher, folder))
         case .waiting:

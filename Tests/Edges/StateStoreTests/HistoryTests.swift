@@ -161,6 +161,24 @@ private func entries(_ range: ClosedRange<UInt64>, bytes: Int = 3) -> [HistoryEn
         #expect(after.rows.count == 1 && after.totalItems == 1)
     }
 
+    @Test func `the total stays exact while instances move to the history between searches`() throws {
+        // given
+        let world = try world(6, instances: 1)
+        while world.finished.count < 3 { try world.addInstance() }
+        let fixture = try Fixture(world)
+        let request = SearchRequest(view: .processInstance, limit: 10_000)
+
+        for key in Array(world.finished.prefix(3)) {
+            // when
+            _ = try fixture.archiver.archive(limit: 1, now: 0)
+            try world.remove([Key(key)])
+            let page = try fixture.pool.search(request)
+
+            // then
+            #expect(page.totalItems == page.rows.count)
+        }
+    }
+
     @Test func `partitions are dropped when their retention is over, and the disk levels off`() throws {
         // given
         let world = try SearchWorld(seed: 5)
