@@ -112,7 +112,7 @@ let package = Package(
             pkgConfig: "sqlite3",
             providers: [.apt(["libsqlite3-dev"])]
         ),
-        .systemLibrary(name: "CPrefetch", path: "Sources/CLibraries/CPrefetch"),
+        .systemLibrary(name: "CProcessor", path: "Sources/CLibraries/CProcessor"),
         .systemLibrary(
             name: "CZstd",
             path: "Sources/CLibraries/CZstd",
@@ -137,7 +137,12 @@ let package = Package(
             swiftSettings: optimised
         ),
         .target(name: "BPMNModel", path: "Sources/Cores/BPMNModel", swiftSettings: optimised),
-        .target(name: "Checksum", path: "Sources/Cores/Checksum", swiftSettings: optimised),
+        .target(
+            name: "Checksum",
+            dependencies: ["CProcessor"],
+            path: "Sources/Cores/Checksum",
+            swiftSettings: optimised
+        ),
         .target(
             name: "Compression",
             dependencies: ["CZstd"],
@@ -378,7 +383,7 @@ let package = Package(
         .target(
             name: "StateStore",
             dependencies: [
-                "Comparison", "Compression", "CPrefetch", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
+                "Comparison", "Compression", "CProcessor", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
                 "Records", "SQLite", "Waiting",
             ],
             path: "Sources/Edges/StateStore",

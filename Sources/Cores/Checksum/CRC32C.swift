@@ -1,3 +1,5 @@
+import CProcessor
+
 /// The Castagnoli checksum (RFC 3720, appendix B.4), eight bytes a step. It finds every burst of up to 32 wrong bits.
 package struct CRC32C {
     private var state: UInt32 = 0xFFFF_FFFF
@@ -9,6 +11,19 @@ package struct CRC32C {
 
     /// Adds bytes to what was added before.
     package mutating func add(_ bytes: UnsafeRawBufferPointer) {
+        guard Self.hasInstruction else { return self.addByTables(bytes) }
+        var crc = self.state
+        var position = 0
+        while position &+ 8 <= bytes.count {
+            crc = thalweg_crc32c(crc, bytes.loadUnaligned(fromByteOffset: position, as: UInt64.self))
+            position &+= 8
+        }
+        self.state = crc
+        self.addByTables(UnsafeRawBufferPointer(rebasing: bytes[position...]))
+    }
+
+    /// The same on any processor.
+    mutating func addByTables(_ bytes: UnsafeRawBufferPointer) {
         var crc = self.state
         var position = 0
         Self.table.withUnsafeBufferPointer { table in
@@ -40,6 +55,8 @@ package struct CRC32C {
     package mutating func add(_ value: some FixedWidthInteger) {
         withUnsafeBytes(of: value.littleEndian) { self.add($0) }
     }
+
+    private static let hasInstruction = thalweg_has_crc32c()
 
     private static let table: [UInt32] = {
         var table = [UInt32](repeating: 0, count: 2048)

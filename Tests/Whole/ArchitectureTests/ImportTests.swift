@@ -68,7 +68,7 @@ enum Project {
         // The formats of a backup, its schedule, and where a restore cuts the groups' logs.
         "BackupCore": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "Records", "StateMachine"], isPure: true),
         "BPMNModel": Rule(ours: [], isPure: true),
-        "Checksum": Rule(ours: [], isPure: true),
+        "Checksum": Rule(ours: ["CProcessor"], isPure: true),
         // A function of its input, by a library in C.
         "Compression": Rule(ours: ["CZstd"], isPure: true),
         "FEEL": Rule(ours: ["Randomness"], isPure: true),
@@ -147,7 +147,7 @@ enum Project {
         "Waiting": Rule(ours: []),
         "RaftLog": Rule(ours: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"]),
         "StateStore": Rule(ours: [
-            "Comparison", "Compression", "CPrefetch", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
+            "Comparison", "Compression", "CProcessor", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
             "Records", "SQLite", "Waiting",
         ]),
         "ClusterCertificates": Rule(ours: ["COpenSSL"]),
@@ -219,7 +219,7 @@ enum Project {
     ]
 
     private static let librariesInC: Set<String> = [
-        "CConsoleSite", "CCurl", "CExpat", "CFileIdentity", "CJobs", "CLibuv", "COpenSSL", "CPrefetch", "CSQLite",
+        "CConsoleSite", "CCurl", "CExpat", "CFileIdentity", "CJobs", "CLibuv", "COpenSSL", "CProcessor", "CSQLite",
         "CZstd",
     ]
 

@@ -1,4 +1,4 @@
-import CPrefetch
+import CProcessor
 
 extension Array {
     /// Has the processor fetch an element into its cache while other work goes on. Nothing is read or changed.

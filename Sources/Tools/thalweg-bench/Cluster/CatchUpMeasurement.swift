@@ -96,7 +96,7 @@ enum CatchUp {
                     "  \(Unit.seconds.text((now - start).seconds)): entry \(status?.appliedIndex ?? 0) of \(index)"
                 )
             }
-            try pause(seconds: 0.005)
+            try pause(seconds: 0.02)
         }
     }
 }
