@@ -1,7 +1,7 @@
-import Checksum
 import Identifiers
 import Testing
 
+@testable import Checksum
 @testable import RaftCore
 @testable import RaftLog
 
@@ -18,9 +18,12 @@ struct FormatTests {
         whole.add(Array(text.utf8))
         var parts = CRC32C()
         for byte in text.utf8 { parts.add(byte) }
+        var anywhere = CRC32C()
+        Array(text.utf8).withUnsafeBytes { anywhere.addByTables($0) }
 
         #expect(whole.value == expected)
         #expect(parts.value == expected)
+        #expect(anywhere.value == expected, "on a processor without the instruction")
     }
 
     private static let status = GroupStatus(
