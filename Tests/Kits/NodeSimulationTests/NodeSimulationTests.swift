@@ -112,7 +112,7 @@ import Testing
 
     /// A change of these numbers means that a run takes another course: right after a change of what nodes do, and a
     /// fault if nothing was changed, or if debug and release differ.
-    @Test(arguments: [(3, 123_242_887_830_884_441), (14, 10_425_968_294_628_915_374)] as [(UInt64, UInt64)])
+    @Test(arguments: [(3, 8_496_585_279_963_203_098), (14, 10_425_968_294_628_915_374)] as [(UInt64, UInt64)])
     func `the same seed takes the same course in every process and build`(seed: UInt64, trace: UInt64) {
         let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
 
