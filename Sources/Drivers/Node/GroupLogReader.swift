@@ -60,6 +60,7 @@ package final class GroupLogReader: RaftStorage {
     package func snapshot() throws(RaftStorageError) -> Snapshot {
         let needed = max(try status().snapshot.index, damaged)
         guard let snapshot = snapshots?.snapshot(of: group, atLeast: needed) else {
+            snapshots?.announce(group, toThoseWithout: needed)
             throw .snapshotTemporarilyUnavailable
         }
         return snapshot

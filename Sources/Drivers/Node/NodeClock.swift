@@ -10,24 +10,24 @@ struct NodeClock: Sendable {
     private let movement = ClockMovement()
 
     /// - Parameter ahead: milliseconds that the node takes its time to be ahead of the wall clock: where group time
-    ///   once was
-    ///   driven ahead by a wrong clock, it goes on from there instead of standing still.
+    ///   once was driven ahead by a wrong clock, it goes on from there instead of standing still.
     init(ahead: Int64 = 0) {
         origin = NodeClock.milliseconds(CLOCK_REALTIME) - NodeClock.milliseconds(CLOCK_MONOTONIC) + ahead
     }
 
-    var now: WallTime {
-        WallTime(origin + NodeClock.milliseconds(CLOCK_MONOTONIC) + movement.milliseconds.load(ordering: .relaxed))
+    var now: WallTime { reading.time }
+
+    /// The time, and how many nanoseconds of its millisecond have passed.
+    private var reading: (time: WallTime, nanoseconds: Int64) {
+        let (whole, part) = NodeClock.nanoseconds(CLOCK_MONOTONIC).quotientAndRemainder(dividingBy: 1_000_000)
+        return (WallTime(origin + whole + movement.milliseconds.load(ordering: .relaxed)), part)
     }
 
     /// How long it is until `now` gets to a time; negative once it has. The difference of two times is up to a
     /// millisecond more, since `now` leaves out the part of one that has passed.
     func seconds(until time: WallTime) -> Double {
-        var monotonic = timespec()
-        clock_gettime(CLOCK_MONOTONIC, &monotonic)
-        let start = WallTime(origin + movement.milliseconds.load(ordering: .relaxed))
-        let whole = time - (start + Int64(monotonic.tv_sec) * 1_000)
-        return Double(whole) / 1_000 - Double(monotonic.tv_nsec) / 1e9
+        let (now, nanoseconds) = reading
+        return Double(time - now) / 1_000 - Double(nanoseconds) / 1e9
     }
 
     /// For tests: has the time go on from there, for all copies of this clock.
@@ -53,10 +53,12 @@ struct NodeClock: Sendable {
     /// The wall clock at this moment: it may jump.
     static var wall: WallTime { WallTime(milliseconds(CLOCK_REALTIME)) }
 
-    private static func milliseconds(_ clock: clockid_t) -> Int64 {
+    private static func milliseconds(_ clock: clockid_t) -> Int64 { nanoseconds(clock) / 1_000_000 }
+
+    private static func nanoseconds(_ clock: clockid_t) -> Int64 {
         var time = timespec()
         clock_gettime(clock, &time)
-        return Int64(time.tv_sec) * 1_000 + Int64(time.tv_nsec) / 1_000_000
+        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
     }
 }
 

@@ -174,7 +174,7 @@ package final class ClusterTransport: Sendable {
         as ticket: RequestTicket,
         finish: @escaping @Sendable (Result<[UInt8], TransportError>) -> Void
     ) {
-        let limit = self.configuration.limits.frameBytes - 64
+        let limit = self.configuration.limits.frameBytes - OutgoingFrame.requestOverhead
         guard payload.count <= limit else {
             let text = "Expected a request of up to \(limit) bytes, but got \(payload.count)"
             return finish(.failure(TransportError(.invalid, text)))
@@ -190,7 +190,9 @@ package final class ClusterTransport: Sendable {
             return finish(.failure(error))
         }
         let milliseconds = timeout.wholeMilliseconds
-        let isPlain = { (core: TransportCore) in !ticket.isCancelled.isSet && core.canAsk(node, bytes: payload.count) }
+        let isPlain = { (core: TransportCore) in
+            !ticket.isCancelled.isSet && core.canAsk(node, frameBytes: frame.byteCount)
+        }
         let isPosted = self.loop.write(bytes: payload.count, if: isPlain) { core in
             guard !ticket.isCancelled.isSet else { return finish(.failure(TransportError(.notSent, "Nobody waits"))) }
             core.ask(frame, id: ticket.id, of: node, timeoutMilliseconds: milliseconds, finish: finish)

@@ -5,7 +5,7 @@ import Logging
 import RaftCore
 import Synchronization
 
-/// All that a node's transport knows, used on the loop's thread only (and before it starts).
+/// All that a node's transport knows, used only in the loop's turn (and before it starts).
 final class TransportCore {
     let loop: EventLoop
     let configuration: TransportConfiguration

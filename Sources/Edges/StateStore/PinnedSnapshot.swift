@@ -67,6 +67,21 @@ package final class PinnedSnapshot: @unchecked Sendable {
         }
     }
 
+    /// What `copy` will return, as far as that is known before: the files have no hashes yet. Each file with a size is in
+    /// the folder from now on, and grows at its end only, unless a damaged page has it made anew. A file of size 0 must
+    /// not be read before `copy` has returned.
+    ///
+    /// - Throws: `SQLiteError`, `FolderError`.
+    package func draft() throws -> SnapshotManifest {
+        manifest(
+            of: try files.map { name, database in
+                let path = "\(folder)/\(name)"
+                let size = try database.map { try $0.beginCopy(at: path) } ?? Folder.size(of: path)
+                return SnapshotFile(name: name, byteCount: size ?? 0, hash: ContentHash())
+            }
+        )
+    }
+
     /// Makes the files, once. They are not synced: a crash makes them garbage.
     ///
     /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`, and what `pace` throws.
@@ -86,13 +101,17 @@ package final class PinnedSnapshot: @unchecked Sendable {
             )
         }
         try check.finish()
-        return SnapshotManifest(
+        return manifest(of: copies)
+    }
+
+    private func manifest(of files: [SnapshotFile]) -> SnapshotManifest {
+        SnapshotManifest(
             group: group,
             schemaLevel: summary.schemaLevel,
             position: summary.position,
             membership: summary.membership,
             digest: summary.digest,
-            files: copies
+            files: files
         )
     }
 }
@@ -112,6 +131,13 @@ private struct PinnedDatabase {
         try connection.begin(.deferred)
         // A transaction sees the moment of its first read.
         _ = try connection.int64("SELECT count(*) FROM sqlite_schema")
+    }
+
+    /// - Returns: the size that the copy will have; 0 if it is not written in order.
+    func beginCopy(at target: String) throws -> UInt64 {
+        guard let still else { return 0 }
+        _ = try NewFile(path: target)
+        return try still.byteCount()
     }
 
     func copy(to folder: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile {

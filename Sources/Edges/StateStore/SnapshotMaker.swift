@@ -20,7 +20,9 @@ package enum SnapshotMaker {
 
     /// Pins a snapshot and copies it at once into an empty folder, with links where it can (`PinnedSnapshot`).
     ///
-    /// - Parameter waitForHistory: called as long as the history is behind the state; waits a moment, or throws.
+    /// - Parameters:
+    ///   - onDraft: told before the first byte is copied what there will be (`PinnedSnapshot.draft`).
+    ///   - waitForHistory: called as long as the history is behind the state; waits a moment, or throws.
     /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`; the folder is to be removed then.
     package static func make(
         group: GroupID,
@@ -29,18 +31,21 @@ package enum SnapshotMaker {
         in folder: String,
         pace: Pace = { _ in },
         rest: @escaping Rest = { _ in },
+        onDraft: (SnapshotManifest) throws -> Void = { _ in },
         waitForHistory: () throws -> Void = {
             throw StateStoreError(.gap, "Expected a history that is as far as the state, but got one that is behind")
         }
     ) throws -> SnapshotManifest {
-        try PinnedSnapshot(
+        let pinned = try PinnedSnapshot(
             group: group,
             from: live,
             history: history,
             in: folder,
             mayLink: true,
             waitForHistory: waitForHistory
-        ).copy(pace: pace, rest: rest)
+        )
+        try onDraft(pinned.draft())
+        return try pinned.copy(pace: pace, rest: rest)
     }
 
     static func summary(of reader: Database) throws -> Summary {

@@ -26,12 +26,17 @@ struct StillCopy {
         }
     }
 
+    /// How large the copy will be.
+    func byteCount() throws -> UInt64 { UInt64(try source.byteCount()) }
+
+    /// Writes the copy from its beginning to its end, so that it can be read while it grows.
+    ///
     /// - Returns: the copy under its name in a snapshot; nil, and no file, if a page is damaged: SQLite's way says
     ///   which.
     /// - Throws: `FolderError`, `SQLiteError`, what `pace` throws.
     func copy(to target: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile? {
         let pageBytes = try database.pageBytes()
-        let size = Int(try source.byteCount())
+        let size = Int(try byteCount())
         var sum = SnapshotFileSum()
         let output = try NewFile(path: target)
         let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.pieceBytes, alignment: 16)
@@ -57,7 +62,7 @@ struct StillCopy {
 }
 
 /// A file that is being written from its beginning.
-private final class NewFile {
+final class NewFile {
     private let path: String
     private let descriptor: Int32
 

@@ -49,7 +49,7 @@ import Testing
                 ForwardedErrand(id: .gateway(gateway, sequence: 4), errand: .transferLeadership(to: nil), timeout: 7)
             ),
             .compareState(group: 1, session: .max, .values(table: "job", keys: [RowKey([.integer(7)])])),
-            .signOfLife, .wake(group: 3),
+            .signOfLife, .wake(group: 3), .snapshotAnnounced(group: 2, draft: [1, 2]),
             .figuresWanted, .logWanted(after: 12), .logPartsWanted(key: 7), .logPartWanted(name: "1-7-1-0", start: 9),
         ]
         for request in requests { #expect(try ForwardedRequest(decoding: request.encoded()) == request) }

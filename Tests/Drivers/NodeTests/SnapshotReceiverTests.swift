@@ -4,6 +4,7 @@ import Logging
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import SQLite
 import StateStore
 import Synchronization
 import Testing
@@ -23,20 +24,26 @@ private final class Senders: Sendable {
         var declined: [UInt64] = []
         /// By node: how many bytes of a file it sends before it is gone; nil for all.
         var limits: [UInt64: Int] = [:]
+        /// How many bytes of each file are made.
+        var madeBytes = Int.max
     }
 
     private let state = Mutex(State())
-    private let files: [String: [UInt8]]
+    private let files: Mutex<[String: [UInt8]]>
     /// Called before a file is sent.
     private let onAsked: @Sendable (Asked) async -> Void
 
     /// - Parameter files: by `SNAPSHOT/NAME`.
     init(_ files: [String: [UInt8]], onAsked: @escaping @Sendable (Asked) async -> Void = { _ in }) {
-        self.files = files
+        self.files = Mutex(files)
         self.onAsked = onAsked
     }
 
     func breakOff(_ node: UInt64, after bytes: Int?) { state.withLock { $0.limits[node] = bytes } }
+
+    func make(_ bytes: Int) { state.withLock { $0.madeBytes = bytes } }
+
+    func replace(_ file: String, by contents: [UInt8]) { files.withLock { $0[file] = contents } }
 
     var asked: [Asked] { state.withLock { $0.asked } }
     var declined: [UInt64] { state.withLock { $0.declined } }
@@ -48,11 +55,13 @@ private final class Senders: Sendable {
             download: { [self] file, snapshot, node, offset, onPiece in
                 let asked = Asked(node: node.rawValue, file: file, offset: offset)
                 await onAsked(asked)
-                let limit = state.withLock { state in
+                let (limit, made) = state.withLock { state in
                     state.asked.append(asked)
-                    return state.limits[node.rawValue]
+                    return (state.limits[node.rawValue], state.madeBytes)
                 }
-                guard let bytes = files["\(snapshot)/\(file)"] else { throw NodeFailure("no such file") }
+                guard let bytes = files.withLock({ $0["\(snapshot)/\(file)"] })?.prefix(made) else {
+                    throw NodeFailure("no such file")
+                }
                 let end = min(bytes.count, limit ?? bytes.count)
                 if Int(offset) < end { try onPiece(Array(bytes[Int(offset)..<end])) }
                 if end < bytes.count { throw NodeFailure("the connection broke") }
@@ -132,6 +141,14 @@ private func offer(
         term: Term(term),
         body: .snapshot(Snapshot(metadata: metadata, data: try SnapshotOffer(id: id, manifest: manifest).encoded()))
     )
+}
+
+/// What is announced of the snapshot that a message offers.
+private func draft(of offer: RaftMessage) throws -> [UInt8] {
+    guard case .snapshot(let snapshot) = offer.body else { return [] }
+    var draft = try SnapshotOffer(decoding: snapshot.data)
+    for place in draft.manifest.files.indices { draft.manifest.files[place].hash = ContentHash() }
+    return try draft.encoded()
 }
 
 private let state = (name: "state.db", contents: [UInt8](repeating: 1, count: 900))
@@ -343,5 +360,102 @@ private let both: [String: [UInt8]] = [
         #expect(await receiving.next() == message)
         #expect(senders.asked.filter { $0.file == "state.db" }.count == 1)
         #expect(senders.asked.last == .init(node: 1, file: "history-0.db", offset: 3_000))
+    }
+}
+
+/// Snapshots that are fetched while they are made.
+@Suite(.timeLimit(.minutes(2))) struct SnapshotPrefetchTests {
+    private let receiving = Receiving()
+    private let first: RaftMessage
+
+    init() throws { first = try offer("a", by: 1, term: 1, index: 9, [state, history]) }
+
+    /// A receiver that has fetched the first 2,000 bytes of each file of `first`, which is all that is made.
+    private func begin(_ senders: Senders, onChecked: @escaping @Sendable () -> Void = {}) async throws
+        -> SnapshotReceiver
+    {
+        let receiver = senders.makeReceiver(onChecked: onChecked)
+        senders.make(2_000)
+        receiver.announced(try draft(of: first), by: NodeID(1), to: receiving.runner, in: receiving.folder)
+        while !senders.asked.contains(where: { $0.offset == 2_000 }) { try await Task.sleep(for: .milliseconds(1)) }
+        return receiver
+    }
+
+    private func expectHere(_ files: (name: String, contents: [UInt8])...) {
+        #expect(receiving.names == files.map(\.name).sorted())
+        for file in files {
+            #expect(FileManager.default.contents(atPath: "\(receiving.folder)/\(file.name)") == Data(file.contents))
+        }
+    }
+
+    @Test func `files are fetched and rows are checked before the offer, and nothing is fetched twice`() async throws {
+        defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
+        let (senders, (checked, checking)) = (Senders(both), AsyncStream.makeStream(of: Void.self))
+        let receiver = try await begin(senders) { checking.finish() }
+        for await _ in checked {}
+        #expect(receiver.take("a", group: 1) == nil)
+
+        senders.make(.max)
+        receiver.offered(first, to: receiving.runner, in: receiving.folder)
+
+        #expect(await receiving.next() == first)
+        #expect(senders.asked.count { $0.offset == 0 } == 2)
+        expectHere(state, history)
+        guard case .snapshot(let snapshot) = first.body else { return }
+        #expect(
+            receiver.take("a", group: 1)?.areRowsChecked(of: try SnapshotOffer(decoding: snapshot.data).manifest)
+                == true
+        )
+    }
+
+    @Test func `the offer of another snapshot ends the wait for files that do not grow`() async throws {
+        defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
+        let senders = Senders(both)
+        let receiver = try await begin(senders)
+        let second = try offer("b", by: 3, term: 2, index: 12, [newer])
+
+        receiver.offered(second, to: receiving.runner, in: receiving.folder)
+
+        #expect(await receiving.next() == second)
+        expectHere(newer)
+    }
+
+    @Test(arguments: [4_000, 5_000, 6_000])
+    func `a file that is made anew, with other bytes, is fetched anew`(size: Int) async throws {
+        defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
+        let remade = (name: history.name, contents: [UInt8](repeating: 7, count: size))
+        let senders = Senders(both)
+        let receiver = try await begin(senders)
+        let message = try offer("a", by: 1, term: 1, index: 9, [state, remade])
+
+        senders.replace("a/\(history.name)", by: remade.contents)
+        senders.make(.max)
+        receiver.offered(message, to: receiving.runner, in: receiving.folder)
+
+        #expect(await receiving.next() == message)
+        expectHere(state, remade)
+    }
+
+    @Test func `the files go when the replica gets there alone`() async throws {
+        defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
+        let receiver = try await begin(Senders(both))
+
+        receiving.know(term: 1, committed: 9)
+        receiver.turned(receiving.runner)
+
+        while FileManager.default.fileExists(atPath: receiving.folder) { try await Task.sleep(for: .milliseconds(1)) }
+    }
+
+    @Test func `an announcement that comes after an offer leaves its files alone`() async throws {
+        defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
+        let senders = Senders(both)
+        let receiver = senders.makeReceiver()
+        receiver.offered(first, to: receiving.runner, in: receiving.folder)
+
+        receiver.announced(try draft(of: first), by: NodeID(1), to: receiving.runner, in: receiving.folder)
+
+        #expect(await receiving.next() == first)
+        #expect(senders.asked.count == 2)
+        expectHere(state, history)
     }
 }

@@ -40,6 +40,37 @@ import Testing
         }
     }
 
+    @Test func `the files of a draft are there at once, and only grow until they are those of the manifest`() throws {
+        try withNodes { sender, _ in
+            try sender.fill(instances: 40, archiving: 15)
+            let outgoing = try sender.folder.makeOutgoing(1)
+            var (draft, stages) = (SnapshotManifest?.none, [[Data]]())
+            func look() throws {
+                stages.append(
+                    try (draft?.files ?? []).map { try Data(contentsOf: URL(filePath: "\(outgoing)/\($0.name)")) }
+                )
+            }
+
+            var manifest = try SnapshotMaker.make(
+                group: 1,
+                from: sender.folder.file(of: 0),
+                history: sender.history,
+                in: outgoing,
+                pace: { _ in try look() },
+                onDraft: {
+                    draft = $0
+                    try look()
+                }
+            )
+
+            try look()
+            for place in manifest.files.indices { manifest.files[place].hash = ContentHash() }
+            #expect(draft == manifest && manifest.files.count > 1)
+            #expect(stages[0][0].isEmpty && stages.count > 2)
+            for stage in stages { #expect(zip(stages[stages.count - 1], stage).allSatisfy { $0.starts(with: $1) }) }
+        }
+    }
+
     @Test func `an archiver goes on in a received history without losing or doubling anything`() throws {
         try withNodes { sender, receiver in
             try sender.fill(instances: 40, archiving: 15)

@@ -59,12 +59,31 @@ package struct SnapshotArrival: Sendable {
     private static let settlingTurns: UInt64 = 3
 
     private var incoming: Incoming?
+    /// The last entry of a snapshot whose files are fetched while it is still being made.
+    private var announcedIndex: LogIndex?
     private var turns: UInt64 = 0
 
     package init() {}
 
     /// Whether another leader offers something else than what is being fetched.
     package var isSuperseded: Bool { incoming?.isOther ?? true }
+
+    /// A leader has begun to make a snapshot up to an entry, which it will offer if all goes well.
+    ///
+    /// - Returns: whether to fetch its files as they grow, in place of those of an earlier announcement. The next
+    ///   `fetch` takes over what has arrived.
+    package mutating func announced(_ index: LogIndex, committed: LogIndex) -> Bool {
+        guard incoming == nil, index > committed else { return false }
+        announcedIndex = index
+        return true
+    }
+
+    /// Whether the replica has got by itself to what was announced, so that its files can go. True once.
+    package mutating func outgrewAnnounced(committed: LogIndex) -> Bool {
+        guard let index = announcedIndex, index <= committed else { return false }
+        announcedIndex = nil
+        return true
+    }
 
     /// A leader offers a snapshot.
     ///
@@ -73,7 +92,7 @@ package struct SnapshotArrival: Sendable {
         guard case .snapshot(let snapshot) = message.body else { return nil }
         let fresh = Incoming(snapshot: snapshot, source: message.from, newest: message)
         guard var known = incoming else {
-            incoming = fresh
+            (incoming, announcedIndex) = (fresh, nil)
             return .fetch(snapshot, from: message.from)
         }
         guard message.term >= known.newest.term else { return nil }

@@ -22,6 +22,8 @@ enum ForwardedRequest: Hashable, Sendable {
     case excerptWanted(group: GroupID, ExcerptRequest)
     /// The sender's site and election priority; not answered with a result.
     case labels(NodeLabels)
+    /// The leader is making a snapshot for the receiver: a `SnapshotOffer` of its draft. Answered with nothing.
+    case snapshotAnnounced(group: GroupID, draft: [UInt8])
     /// The snapshot that the leader offered could not be fetched.
     case snapshotFailed(group: GroupID)
     /// How the sender is and what it sees; answered with nothing.
@@ -88,6 +90,10 @@ enum ForwardedRequest: Hashable, Sendable {
         case .labels(let labels):
             ForwardedRequest.begin(51, &writer)
             writer.write(labels.text)
+        case .snapshotAnnounced(let group, let draft):
+            writer.write(UInt8(13))
+            writer.write(group)
+            writer.write(draft)
         case .snapshotFailed(let group):
             writer.write(UInt8(4))
             writer.write(group)
@@ -223,6 +229,7 @@ enum ForwardedRequest: Hashable, Sendable {
             let node = try reader.unsigned()
             let errand = Errand.transferLeadership(to: node == 0 ? nil : NodeID(node))
             self = .errand(group: group, ForwardedErrand(id: id, errand: errand, timeout: try reader.int64()))
+        case 13: self = .snapshotAnnounced(group: group, draft: try reader.byteArray())
         case 4: self = .snapshotFailed(group: group)
         case 5:
             self = .crashes(

@@ -51,6 +51,21 @@ final class IncomingFolder: Sendable {
         }
     }
 
+    /// A file of a draft is here in full, and was summed up on its way.
+    func arrived(_ file: SnapshotFile) {
+        state.withLock { state in
+            state.files[file.name] = file
+            state.verified.insert(file.name)
+        }
+    }
+
+    /// The draft has become this manifest: the parts that have arrived are parts of its files, as far as anybody knows.
+    func adopt(_ manifest: SnapshotManifest) {
+        state.withLock { state in
+            for file in manifest.files where !state.verified.contains(file.name) { state.files[file.name] = file }
+        }
+    }
+
     private func checkRoom(for bytes: UInt64) throws {
         guard let (available, total) = DataFolder.space(at: path),
             !SpaceLimit.admits(bytes, available: available, total: total)

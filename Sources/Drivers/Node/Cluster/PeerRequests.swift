@@ -58,6 +58,9 @@ struct PeerRequests: Sendable {
         case .labels(let labels):
             sites.note(labels, of: incoming.peer)
             incoming.reply(ForwardedAnswer.encode(.done))
+        case .snapshotAnnounced(let group, let draft):
+            snapshots.announced(draft, of: group, by: incoming.peer)
+            incoming.reply([])
         case .snapshotFailed(let group):
             groups.post(group, .snapshotReported(incoming.peer, succeeded: false))
             incoming.reply(ForwardedAnswer.encode(.done))

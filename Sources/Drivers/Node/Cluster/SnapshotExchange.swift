@@ -19,13 +19,23 @@ final class SnapshotExchange: SnapshotInstalling {
         var folder: StateFolder
         var generation: UInt64
         var history: HistoryFolder?
+
+        var incomingPath: String { "\(folder.path)/incoming" }
     }
 
-    /// The files of a snapshot that was made.
+    /// The files of a snapshot that was made, or is being made.
     private struct Made {
         var id: String
         var manifest: SnapshotManifest
         var folder: String
+    }
+
+    /// A snapshot whose files are served while they grow (decision 212).
+    private struct Draft {
+        let files: Made
+        /// The encoded request that tells a follower of it.
+        let announcement: [UInt8]
+        var told: Set<NodeID> = []
     }
 
     private struct Group {
@@ -34,6 +44,7 @@ final class SnapshotExchange: SnapshotInstalling {
         var made: [UInt64: Made] = [:]
         /// The one that is being made, or was last.
         var making: MovePace.Copy?
+        var draft: Draft?
         /// What was put in place and is not in use yet: a full disk may keep the log from naming it.
         var prepared: (id: String, snapshot: InstalledSnapshot)?
     }
@@ -41,6 +52,7 @@ final class SnapshotExchange: SnapshotInstalling {
     private let state = Mutex<[GroupID: Group]>([:])
     private let folder: DataFolder
     private let clock: NodeClock
+    private let link: ClusterLink
     private let logger: Logger
     private let receiver: SnapshotReceiver
     private let groups: NodeGroups
@@ -58,6 +70,7 @@ final class SnapshotExchange: SnapshotInstalling {
     ) {
         self.folder = folder
         self.clock = clock
+        self.link = link
         receiver = SnapshotReceiver(
             clock: clock,
             logger: logger,
@@ -96,6 +109,7 @@ final class SnapshotExchange: SnapshotInstalling {
         state.withLock { state in
             state[group]?.departure.replaced()
             state[group]?.made = [:]
+            state[group]?.draft = nil
             state[group]?.prepared = nil
         }
     }
@@ -124,6 +138,19 @@ final class SnapshotExchange: SnapshotInstalling {
         return nil
     }
 
+    /// Tells the followers that lack an entry, each once, of the snapshot that is being made. One that does not hear of
+    /// it only begins to fetch later.
+    func announce(_ group: GroupID, toThoseWithout index: LogIndex) {
+        let peers = groups[group]?.view.withLock { $0.peers } ?? []
+        for peer in peers where peer.id != link.node && peer.isRecentlyActive && peer.next <= index {
+            let announcement = state.withLock { state in
+                state[group]?.draft?.told.insert(peer.id).inserted == true ? state[group]?.draft?.announcement : nil
+            }
+            guard let announcement else { continue }
+            Task { [link] in _ = try? await link.request(announcement, to: peer.id, timeout: .seconds(5)) }
+        }
+    }
+
     /// The snapshot that is being made of a group is needed for a repair: it is not throttled any more.
     func hurry(_ group: GroupID) { state.withLock { $0[group]?.making }?.hurry() }
 
@@ -140,10 +167,13 @@ final class SnapshotExchange: SnapshotInstalling {
 
     /// Blocks: for a thread of its own.
     private func make(_ group: GroupID, _ source: Source, _ number: UInt64, _ copy: MovePace.Copy) {
-        let started = clock.now
-        defer { copy.end() }
+        let (started, id) = (clock.now, "\(group)-\(String(number, radix: 36))")
+        defer {
+            copy.end()
+            state.withLock { if $0[group]?.draft?.files.id == id { $0[group]?.draft = nil } }
+        }
         do {
-            let made = try makeFiles(group, source, number, copy)
+            let made = try makeFiles(group, source, number, as: id, copy)
             guard try keep(made, group, source, number) else { return }
             logger.notice(
                 "made a snapshot for a follower",
@@ -164,7 +194,9 @@ final class SnapshotExchange: SnapshotInstalling {
         }
     }
 
-    private func makeFiles(_ group: GroupID, _ source: Source, _ number: UInt64, _ copy: MovePace.Copy) throws -> Made {
+    private func makeFiles(_ group: GroupID, _ source: Source, _ number: UInt64, as id: String, _ copy: MovePace.Copy)
+        throws -> Made
+    {
         let path = try source.folder.makeOutgoing(number)
         let manifest = try SnapshotMaker.make(
             group: group,
@@ -173,9 +205,16 @@ final class SnapshotExchange: SnapshotInstalling {
             in: path,
             pace: { copy.copied($0) },
             rest: { copy.worked(for: $0) },
+            onDraft: { try begin(Made(id: id, manifest: $0, folder: path), of: group) },
             waitForHistory: { try waitForHistory(group, number) }
         )
-        return Made(id: "\(group)-\(String(number, radix: 36))", manifest: manifest, folder: path)
+        return Made(id: id, manifest: manifest, folder: path)
+    }
+
+    private func begin(_ draft: Made, of group: GroupID) throws {
+        let offer = try SnapshotOffer(id: draft.id, manifest: draft.manifest).encoded()
+        let announcement = ForwardedRequest.snapshotAnnounced(group: group, draft: offer).encoded()
+        state.withLock { $0[group]?.draft = Draft(files: draft, announcement: announcement) }
     }
 
     /// The history follows the state within a moment. Blocks.
@@ -214,6 +253,9 @@ final class SnapshotExchange: SnapshotInstalling {
                     let isHere = state[group]?.departure.read(number: number, now: clock.now) ?? false
                     return isHere ? made : nil
                 }
+                guard var draft = known.draft?.files, draft.id == request.snapshot else { continue }
+                draft.manifest.files.removeAll { $0.byteCount == 0 }
+                return draft
             }
             return nil
         }
@@ -226,11 +268,17 @@ final class SnapshotExchange: SnapshotInstalling {
 
     // MARK: Fetching
 
+    /// The leader has begun to make a snapshot for this node.
+    func announced(_ draft: [UInt8], of group: GroupID, by leader: NodeID) {
+        guard let runner = groups[group], let source = files[group] else { return }
+        receiver.announced(draft, by: leader, to: runner, in: source.incomingPath)
+    }
+
     /// The leader offers a snapshot: its files are fetched, and only then does the replica get the message.
     func offered(_ message: RaftMessage) {
         let group = message.group
         guard let runner = groups[group], let source = files[group] else { return }
-        receiver.offered(message, to: runner, in: "\(source.folder.path)/incoming")
+        receiver.offered(message, to: runner, in: source.incomingPath)
     }
 
     // MARK: SnapshotInstalling
@@ -301,6 +349,7 @@ final class SnapshotExchange: SnapshotInstalling {
         state.withLock { state in
             state[group]?.departure.replaced()
             state[group]?.made = [:]
+            state[group]?.draft = nil
         }
     }
 }

@@ -1,5 +1,6 @@
 import Identifiers
 import Logging
+import ProcessEngine
 import RaftCore
 import ReplicaCore
 import StateStore
@@ -7,6 +8,9 @@ import Synchronization
 
 /// Fetches the snapshots that leaders offer to this node, and gives each to its replica once it is here. Which, from
 /// whom and when is decided by a `SnapshotArrival` for each group.
+///
+/// The files of a snapshot that is announced are fetched while they are made (decision 212). That only saves time:
+/// nothing is used that the offer does not name with its hash.
 final class SnapshotReceiver: Sendable {
     /// Downloads a file from an offset on.
     typealias Download =
@@ -26,11 +30,27 @@ final class SnapshotReceiver: Sendable {
         var offer: SnapshotOffer?
         /// Of the last fetch.
         var copy: MovePace.Copy?
+        /// What works in the folder until there is an offer, and on which snapshot.
+        var prefetch: (id: String?, task: Task<Void, Never>)?
+
+        /// Ends the last prefetch, removes its files, and then does something else.
+        mutating func replacePrefetch(id: String?, by work: @escaping @Sendable () async -> Void) {
+            let (last, folder) = (prefetch?.task, folder)
+            last?.cancel()
+            let task = Task {
+                await last?.value
+                try? await offload { folder.removeAll() }
+                await work()
+            }
+            prefetch = (id, task)
+        }
     }
 
     private static let attempts = 5
     /// While one is verified, others go on.
     private static let filesAtOnce = 3
+    /// How long a file gets to grow once all that was there has arrived.
+    private static let growthPause = Duration.milliseconds(20)
 
     private let groups = Mutex<[GroupID: Group]>([:])
     private let clock: NodeClock
@@ -59,17 +79,39 @@ final class SnapshotReceiver: Sendable {
 
     // MARK: What happens
 
+    /// A leader has begun to make a snapshot.
+    ///
+    /// - Parameters:
+    ///   - draft: an encoded `SnapshotOffer` of what `PinnedSnapshot.draft` says.
+    ///   - folder: where the group's files arrive.
+    func announced(_ draft: [UInt8], by leader: NodeID, to runner: GroupRunner, in folder: String) {
+        guard let draft = read(draft) else { return }
+        let (group, committed) = (runner.group, runner.view.withLock { $0.commitIndex })
+        groups.withLock { groups in
+            var found = groups[group] ?? Group(folder: IncomingFolder(path: folder))
+            guard found.arrival.announced(draft.manifest.position.appliedIndex, committed: committed) else { return }
+            found.replacePrefetch(id: draft.id) { [self, folder = found.folder] in
+                // The fetch that follows the offer meets the same trouble, and reports it.
+                try? await prefetch(draft, from: leader, into: folder, group)
+            }
+            groups[group] = found
+        }
+    }
+
+    private func read(_ offer: [UInt8]) -> SnapshotOffer? {
+        do {
+            return try SnapshotOffer(decoding: offer)
+        } catch {
+            logger.error("refused a snapshot that cannot be read", metadata: ["error": "\(error)"])
+            return nil
+        }
+    }
+
     /// A leader offers a snapshot.
     ///
     /// - Parameter folder: where the group's files arrive.
     func offered(_ message: RaftMessage, to runner: GroupRunner, in folder: String) {
-        guard case .snapshot(let snapshot) = message.body else { return }
-        do {
-            _ = try SnapshotOffer(decoding: snapshot.data)
-        } catch {
-            logger.error("refused a snapshot that cannot be read", metadata: ["error": "\(error)"])
-            return
-        }
+        guard case .snapshot(let snapshot) = message.body, read(snapshot.data) != nil else { return }
         groups.withLock { groups in
             if groups[runner.group] == nil { groups[runner.group] = Group(folder: IncomingFolder(path: folder)) }
         }
@@ -80,6 +122,10 @@ final class SnapshotReceiver: Sendable {
     /// Called with the ticks of the group's thread, unless the replica has taken the snapshot already.
     func turned(_ runner: GroupRunner) {
         let committed = runner.view.withLock { $0.commitIndex }
+        groups.withLock { groups in
+            guard groups[runner.group]?.arrival.outgrewAnnounced(committed: committed) == true else { return }
+            groups[runner.group]?.replacePrefetch(id: nil) {}
+        }
         decide(for: runner) { $0.turned(committed: committed) }
     }
 
@@ -100,7 +146,7 @@ final class SnapshotReceiver: Sendable {
         if case .decline(let leader)? = action { Task { [decline] in await decline(group, leader) } }
     }
 
-    func forget(_ group: GroupID) { groups.withLock { $0[group] = nil } }
+    func forget(_ group: GroupID) { groups.withLock { $0.removeValue(forKey: group) }?.prefetch?.task.cancel() }
 
     // MARK: What follows
 
@@ -129,7 +175,60 @@ final class SnapshotReceiver: Sendable {
         }
     }
 
+    // MARK: Fetching while the files are made
+
+    private func prefetch(
+        _ draft: SnapshotOffer,
+        from source: NodeID,
+        into folder: IncomingFolder,
+        _ group: GroupID
+    ) async throws {
+        try Task.checkCancellation()
+        _ = try folder.prepare(for: draft.manifest)
+        let copy = pace?.beginFetching(group, total: draft.manifest.totalBytes, kept: 0)
+        defer { copy?.end() }
+        try await Self.forEach(draft.manifest.files.filter { $0.byteCount > 0 }) { [self] file in
+            let target = try IncomingFile(path: "\(folder.path)/\(file.name)", size: file.byteCount)
+            while true {
+                let isMade = groups.withLock { $0[group]?.offer?.id == draft.id }
+                try await download(file.name, draft.id, source, target.size, target.taking(pacedBy: copy))
+                if isMade || target.size == file.byteCount { break }
+                try await Task.sleep(for: Self.growthPause)
+            }
+            try target.finish()
+            guard let received = target.received(file.name) else { return }
+            folder.arrived(received)
+            guard file.name == StateFile.name else { return }
+            var manifest = draft.manifest
+            manifest.files = [received]
+            try await folder.checkRows(of: manifest, pacedBy: copy, by: check)
+        }
+    }
+
+    /// Lets the prefetch of an offered snapshot come to its end, and breaks off that of another.
+    private func takeOverPrefetch(for offer: SnapshotOffer, in folder: IncomingFolder, _ group: GroupID) async {
+        guard let prefetch = groups.withLock({ $0[group]?.prefetch }) else { return }
+        if prefetch.id != offer.id { prefetch.task.cancel() }
+        await prefetch.task.value
+        groups.withLock { $0[group]?.prefetch = nil }
+        if prefetch.id == offer.id { folder.adopt(offer.manifest) }
+    }
+
     // MARK: Fetching
+
+    /// Works on some files at a time, until all are done or one has failed.
+    private static func forEach(
+        _ files: [SnapshotFile],
+        _ work: @escaping @Sendable (SnapshotFile) async throws -> Void
+    ) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { tasks in
+            for (place, file) in files.enumerated() {
+                if place >= filesAtOnce { try await tasks.next() }
+                tasks.addTask { try await work(file) }
+            }
+            while try await tasks.next() != nil {}
+        }
+    }
 
     private func fetch(from source: NodeID, for runner: GroupRunner) async {
         let group = runner.group
@@ -165,16 +264,13 @@ final class SnapshotReceiver: Sendable {
         into folder: IncomingFolder,
         _ group: GroupID
     ) async throws -> UInt64 {
+        await takeOverPrefetch(for: offer, in: folder, group)
         let kept = try folder.prepare(for: offer.manifest)
         let copy = pace?.beginFetching(group, total: offer.manifest.totalBytes, kept: kept)
         groups.withLock { $0[group]?.copy = copy }
         defer { copy?.end() }
-        try await withThrowingTaskGroup(of: Void.self) { tasks in
-            for (place, file) in offer.manifest.files.filter({ !folder.has($0) }).enumerated() {
-                if place >= SnapshotReceiver.filesAtOnce { try await tasks.next() }
-                tasks.addTask { [self] in try await fetchVerified(file, offer, from: source, folder, group) }
-            }
-            while try await tasks.next() != nil {}
+        try await Self.forEach(offer.manifest.files.filter { !folder.has($0) }) { [self] file in
+            try await fetchVerified(file, offer, from: source, folder, group)
         }
         return kept
     }
@@ -214,10 +310,7 @@ final class SnapshotReceiver: Sendable {
         let copy = groups.withLock { $0[group]?.copy }
         for attempt in 1...SnapshotReceiver.attempts {
             do {
-                try await download(file.name, snapshot, source, target.size) { piece in
-                    try target.append(piece)
-                    copy?.copied(piece.count)
-                }
+                try await download(file.name, snapshot, source, target.size, target.taking(pacedBy: copy))
                 break
             } catch {
                 // What has arrived is kept: the next attempt goes on from there.
@@ -228,5 +321,15 @@ final class SnapshotReceiver: Sendable {
         }
         try target.finish()
         return (kept > 0, target.received(file.name))
+    }
+}
+
+extension IncomingFile {
+    /// What a download hands its pieces to.
+    fileprivate func taking(pacedBy copy: MovePace.Copy?) -> @Sendable ([UInt8]) throws -> Void {
+        { [self] piece in
+            try append(piece)
+            copy?.copied(piece.count)
+        }
     }
 }

@@ -1,6 +1,6 @@
 import CLibuv
 
-/// A timer of the loop. Must be closed; used on the loop's thread only.
+/// A timer of the loop. Must be closed; used only in the loop's turn.
 final class LoopTimer {
     private let handle: UnsafeMutablePointer<uv_timer_t>
     private var action: (() -> Void)?

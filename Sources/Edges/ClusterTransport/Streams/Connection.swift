@@ -17,7 +17,7 @@ enum ConnectionEnd: Hashable, Sendable {
     case local
 }
 
-/// One TLS connection to a peer, dialled or accepted, for one stream. Used on the loop's thread only; the loop keeps it
+/// One TLS connection to a peer, dialled or accepted, for one stream. Used only in the loop's turn; the loop keeps it
 /// until its handle is closed.
 final class Connection {
     enum Phase: Hashable {

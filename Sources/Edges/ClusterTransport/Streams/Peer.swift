@@ -2,7 +2,7 @@ import Identifiers
 import Logging
 import RaftCore
 
-/// Another node, as this one sees it. Used on the loop's thread only.
+/// Another node, as this one sees it. Used only in the loop's turn.
 final class Peer {
     let node: NodeID
     private unowned let core: TransportCore

@@ -3,7 +3,7 @@ import Logging
 import RaftCore
 
 /// What one stream to a peer consists of: the connection this node dials and the one the peer dials. Each side dials,
-/// so each notices at once when the other's process is gone. Used on the loop's thread only.
+/// so each notices at once when the other's process is gone. Used only in the loop's turn.
 final class PeerLane {
     let stream: StreamKind
     unowned let peer: Peer

@@ -22,7 +22,7 @@ final class PendingRequest {
     }
 }
 
-/// The requests that wait for their answers. Used on the loop's thread only.
+/// The requests that wait for their answers. Used only in the loop's turn.
 final class RequestTable {
     /// How exactly time limits are kept.
     private static let sweepMilliseconds: UInt64 = 10
@@ -46,8 +46,24 @@ final class RequestTable {
     func close() { self.timer.close() }
 }
 
+extension OutgoingFrame {
+    /// A request or an answer takes at most so many bytes more than its payload.
+    static let requestOverhead = 64
+}
+
 extension TransportCore {
     // MARK: Asking
+
+    /// The connection on which a frame of this size can be sent as a request now.
+    private func connection(toAsk node: NodeID, frameBytes: Int) -> Result<Connection, TransportError> {
+        guard let peer = self.peers[node], let connection = peer[.requests].usable, !self.isStopping else {
+            return .failure(TransportError(.notSent, "Expected a connection to node \(node), but got none"))
+        }
+        guard peer.outstandingRequests < self.limits.outstandingRequests,
+            connection.outbox.byteCount + frameBytes <= self.limits.queuedBytes
+        else { return .failure(TransportError(.notSent, "Expected space for a request, but node \(node) is busy")) }
+        return .success(connection)
+    }
 
     /// Sends a request, or answers at once that it cannot be sent.
     func ask(
@@ -57,29 +73,27 @@ extension TransportCore {
         timeoutMilliseconds: UInt64,
         finish: @escaping (RequestResult) -> Void
     ) {
-        guard let peer = self.peers[node], let connection = peer[.requests].usable, !self.isStopping else {
-            return finish(.failure(TransportError(.notSent, "Expected a connection to node \(node), but got none")))
-        }
-        guard peer.outstandingRequests < self.limits.outstandingRequests,
-            connection.outbox.byteCount + frame.byteCount <= self.limits.queuedBytes
-        else {
-            return finish(.failure(TransportError(.notSent, "Expected space for a request, but node \(node) is busy")))
+        let connection: Connection
+        switch self.connection(toAsk: node, frameBytes: frame.byteCount) {
+        case .success(let found): connection = found
+        case .failure(let refusal): return finish(.failure(refusal))
         }
         let deadline = uv_now(self.loop.handle) &+ max(1, timeoutMilliseconds)
         let request = PendingRequest(node: node, connection: connection, deadline: deadline, finish: finish)
-        peer.outstandingRequests += 1
+        self.peers[node]?.outstandingRequests += 1
         self.requests.add(request, id: id) { [unowned self] in self.sweepRequests() }
         connection.enqueue(frame)
         self.touch(connection)
     }
 
     /// Whether a payload is surely not refused for its size by an idle connection.
-    fileprivate func fits(_ bytes: Int) -> Bool { bytes + 64 <= min(self.limits.frameBytes, self.limits.queuedBytes) }
+    private func fits(_ bytes: Int) -> Bool {
+        bytes + OutgoingFrame.requestOverhead <= min(self.limits.frameBytes, self.limits.queuedBytes)
+    }
 
     /// Whether a request would leave at once.
-    func canAsk(_ node: NodeID, bytes: Int) -> Bool {
-        guard let peer = self.peers[node], !self.isStopping, self.fits(bytes) else { return false }
-        return peer.outstandingRequests < self.limits.outstandingRequests && self.isIdle(.requests, to: node)
+    func canAsk(_ node: NodeID, frameBytes: Int) -> Bool {
+        (try? self.connection(toAsk: node, frameBytes: frameBytes).get())?.isIdle ?? false
     }
 
     /// The caller does not wait any more.
@@ -166,7 +180,10 @@ extension TransportCore {
     }
 
     private func take(_ id: UInt64, _ payload: [UInt8], on connection: Connection, from node: NodeID) {
-        guard connection.incomingRequests.count < self.limits.outstandingRequests else {
+        // The peer changes from one connection to the other while its requests wait.
+        let lane = self.peer(node)[.requests]
+        let waiting = (lane.outgoing?.incomingRequests.count ?? 0) + (lane.incoming?.incomingRequests.count ?? 0)
+        guard waiting < self.limits.outstandingRequests else {
             return self.answer(id, nil, on: connection)
         }
         let loop = self.loop

@@ -1,7 +1,7 @@
 import COpenSSL
 import RaftCore
 
-/// One side of a TLS connection between two memory buffers: it never touches a socket. Used on the loop's thread only.
+/// One side of a TLS connection between two memory buffers: it never touches a socket. Used only in the loop's turn.
 final class TLSSession {
     enum ReadResult: Hashable {
         case bytes(Int)

@@ -9,8 +9,11 @@ final class UsageMeter: Sendable {
     private struct Account {
         /// Nil before the first measurement that worked.
         var measured: TenantUsage?
-        /// What this node has let in since that measurement began.
+        /// What this node has let in since the measurement before the last began. A request that was let in shortly
+        /// before a measurement is often not committed by then, least of all the one that has set it off.
         var admitted = TenantUsage()
+        /// The part of that from before the last measurement, which the next one replaces.
+        var settling = TenantUsage()
         /// When the last measurement began.
         var measuredAt: ContinuousClock.Instant?
         var freshUntil: ContinuousClock.Instant?
@@ -38,10 +41,10 @@ final class UsageMeter: Sendable {
     private static let patience = Duration.seconds(8)
     private static let lookInterval = Duration.milliseconds(20)
 
-    private let queries: any QueryGateway
+    private let measure: @Sendable (_ tenantID: String) async throws -> TenantUsage
     private let state = Mutex(State())
 
-    init(queries: any QueryGateway) { self.queries = queries }
+    init(measure: @escaping @Sendable (_ tenantID: String) async throws -> TenantUsage) { self.measure = measure }
 
     /// Lets in a request that adds so much.
     ///
@@ -111,13 +114,13 @@ final class UsageMeter: Sendable {
         while let tenantID = next {
             let (start, before) = (ContinuousClock.now, self.state.withLock { $0.accounts[tenantID]?.admitted })
             // If a group cannot be read, the old figure stands: the tenant can go on in the others.
-            let usage = try? await self.queries.usage(of: tenantID)
+            let usage = try? await self.measure(tenantID)
             let rest = min(max((ContinuousClock.now - start) * Self.restFactor, Self.shortestRest), Self.longestRest)
             self.state.withLock { state in
                 var account = state.accounts[tenantID] ?? Account()
                 account.measured = usage ?? account.measured
-                account.admitted.runningInstances -= before?.runningInstances ?? 0
-                account.admitted.storedBytes -= before?.storedBytes ?? 0
+                account.admitted = account.admitted - account.settling
+                account.settling = (before ?? TenantUsage()) - account.settling
                 (account.measuredAt, account.freshUntil) = (start, .now + max(Self.freshness, rest))
                 state.accounts[tenantID] = account
             }
@@ -136,6 +139,12 @@ final class UsageMeter: Sendable {
             "Tenant '\(tenantID)' has no room for this: \(quota.excess(of: wanted, over: usage) ?? ""). Wait for "
                 + "instances to end, cancel or delete something, or ask an administrator to raise the quota"
         )
+    }
+}
+
+extension TenantUsage {
+    fileprivate static func - (left: Self, right: Self) -> Self {
+        left + Self(runningInstances: -right.runningInstances, storedBytes: -right.storedBytes)
     }
 }
 

@@ -45,7 +45,7 @@ final class Backend: Sendable {
         self.secrets = gate?.secrets ?? SecretChecker()
         self.configuration = configuration
         self.metrics = metrics
-        self.usage = UsageMeter(queries: queries)
+        self.usage = UsageMeter { try await queries.usage(of: $0) }
         self.rooms = BodyRooms(configuration.limits, hasLogin: gate != nil)
         let limits = configuration.limits
         self.spool = configuration.spoolPath.map {
