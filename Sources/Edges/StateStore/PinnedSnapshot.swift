@@ -67,9 +67,9 @@ package final class PinnedSnapshot: @unchecked Sendable {
         }
     }
 
-    /// What `copy` will return, as far as that is known before: the files have no hashes yet. Each file with a size is in
-    /// the folder from now on, and grows at its end only, unless a damaged page has it made anew. A file of size 0 must
-    /// not be read before `copy` has returned.
+    /// What `copy` will return, without the hashes of the files. Each file with a size is in the folder from now on,
+    /// and grows at its end only, unless a damaged page has it made anew. A file of size 0 must not be read before
+    /// `copy` has returned.
     ///
     /// - Throws: `SQLiteError`, `FolderError`.
     package func draft() throws -> SnapshotManifest {

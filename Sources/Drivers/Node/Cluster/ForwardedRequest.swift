@@ -101,8 +101,7 @@ enum ForwardedRequest: Hashable, Sendable {
             ForwardedRequest.begin(40, &writer)
             heartbeat.write(to: &writer)
         case .crashes(let records):
-            writer.write(UInt8(5))
-            writer.write(UInt64(0))
+            ForwardedRequest.begin(5, &writer)
             ForwardedRequest.write(records, to: &writer)
         case .snapshotWanted(let group, let wish):
             writer.write(UInt8(6))
