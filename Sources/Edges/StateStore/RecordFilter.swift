@@ -43,7 +43,7 @@ struct RecordFilter {
             return conditions
         }
         switch filter {
-        case .all(let filters): return each(filters).map { .all($0) }
+        case .all(let filters): return each(filters).map { $0.count == 1 ? $0[0] : .all($0) }
         case .any(let filters): return each(filters).map { .any($0) }
         case .compare(let position, let comparison, let values):
             let field = view.fields[position]
@@ -86,6 +86,8 @@ struct RecordFilter {
         case .any(let conditions): return conditions.contains { passes($0, values) }
         case .isNull(let column, let expected): return (values[column] == nil) == expected
         case .isOneOf(let column, let known, let expected):
+            // States and keys, which most filters ask for.
+            if case .integer(let number)? = values[column] { return known.contains(.integer(number)) == expected }
             guard values[column] != nil else { return !expected }
             let value = ViewValue(values[column])
             return known.contains { SearchOrder.compare($0, value) == 0 } == expected

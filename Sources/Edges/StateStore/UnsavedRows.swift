@@ -1,6 +1,7 @@
 import Identifiers
 package import ProcessEngine
 import Records
+import Synchronization
 
 /// What a search has to know of rows that are in memory alone, as they were committed at one moment: those of its
 /// view's table, and the instances they belong to. Whoever has this needs no save to see everything.
@@ -20,34 +21,47 @@ protocol DifferingTable: Sendable {
 
     /// Visits every row with the values of some columns.
     ///
-    /// - Parameter wanted: a bit for each column.
+    /// - Parameters:
+    ///   - wanted: a bit for each column.
+    ///   - take: must not ask this table for anything.
     func visit(_ wanted: UInt64, _ take: (_ place: Int, _ values: [IndexValue?]) -> Void)
 
     /// All columns of a row, in the order of `layout`.
     func values(_ place: Int) -> [ViewValue]
 }
 
-struct DifferingRows<Element: Record>: DifferingTable {
+final class DifferingRows<Element: Record>: DifferingTable {
     let layout: [Column]
-    var rows: [Element] = []
-    var hidden: Set<Key> = []
+    /// Of the rows, by place.
+    let keys: [Key]
+    let hidden: Set<Key>
+    /// They never change. But fields can only be visited as if they might, and to copy each row for that takes longer
+    /// than the visit.
+    private let rows: Mutex<[Element]>
+
+    init(layout: [Column], rows: consuming [Element], keys: [Key], hidden: Set<Key>) {
+        (self.layout, self.keys, self.hidden) = (layout, keys, hidden)
+        self.rows = Mutex(rows)
+    }
+
+    var first: Element? { rows.withLock { $0.first } }
 
     @_specialize(where Element == ProcessInstanceRecord)
     func visit(_ wanted: UInt64, _ take: (Int, [IndexValue?]) -> Void) {
         var look = RowLook(columns: layout.count)
-        for place in rows.indices {
-            var row = rows[place]
-            look.begin(wanted)
-            row.fields(&look)
-            take(place, look.values)
+        rows.withLock { rows in
+            for place in rows.indices {
+                look.begin(wanted)
+                rows[place].fields(&look)
+                take(place, look.values)
+            }
         }
     }
 
     @_specialize(where Element == ProcessInstanceRecord)
     func values(_ place: Int) -> [ViewValue] {
-        var row = rows[place]
         var collector = ValueCollector()
-        row.fields(&collector)
+        rows.withLock { $0[place].fields(&collector) }
         return collector.values.map(ViewValue.init)
     }
 }
@@ -75,29 +89,36 @@ extension RecordTable {
     /// - Parameter id: of the only row that is asked for; nil for all of them.
     @_specialize(where Element == ProcessInstanceRecord)
     func differingRows(_ id: Element.ID? = nil) -> DifferingRows<Element> {
-        var found = DifferingRows<Element>(layout: columns)
+        var (rows, keys, hidden) = ([Element](), [Key](), Set<Key>())
         let committed = committedRows()
         let open = changes.begins.first ?? .max
         func take(_ place: Int) {
             let slot = layer.slots[place]
-            if slot.isStored, frozen?.places[slot.id] == nil { found.hidden.insert(Key(slot.id.number)) }
-            if let row = (slot.notedAt >= open ? committed[place] : nil) ?? layer.rows[place] { found.rows.append(row) }
+            if slot.isStored, frozen?.places[slot.id] == nil { hidden.insert(Key(slot.id.number)) }
+            guard let row = (slot.notedAt >= open ? committed[place] : nil) ?? layer.rows[place] else { return }
+            rows.append(row)
+            keys.append(Key(slot.id.number))
         }
         func takeFrozen(_ place: Int, _ frozen: RowLayer<Element>) {
             let slot = frozen.slots[place]
-            if slot.isStored { found.hidden.insert(Key(slot.id.number)) }
+            if slot.isStored { hidden.insert(Key(slot.id.number)) }
             // What has changed since then is in the layer over it.
-            if layer.places[slot.id] == nil, let row = frozen.rows[place] { found.rows.append(row) }
+            guard layer.places[slot.id] == nil, let row = frozen.rows[place] else { return }
+            rows.append(row)
+            keys.append(Key(slot.id.number))
         }
         if let id {
             if let frozen, let place = frozen.places[id] { takeFrozen(place, frozen) }
             if let place = layer.places[id] { take(place) }
-            return found
+        } else {
+            rows.reserveCapacity(differingCount)
+            keys.reserveCapacity(differingCount)
+            if let frozen {
+                for place in frozen.slots.indices where frozen.slots[place].isUsed { takeFrozen(place, frozen) }
+            }
+            for place in layer.slots.indices where layer.slots[place].isUsed { take(place) }
         }
-        if let frozen { for (place, slot) in frozen.slots.enumerated() where slot.isUsed { takeFrozen(place, frozen) } }
-        found.rows.reserveCapacity(found.rows.count + layer.slots.count)
-        for (place, slot) in layer.slots.enumerated() where slot.isUsed { take(place) }
-        return found
+        return DifferingRows(layout: columns, rows: exchange(&rows, with: []), keys: keys, hidden: hidden)
     }
 
     /// By place, rows as they were before open batches changed them; nil where there was none.
@@ -160,7 +181,7 @@ extension SQLiteState {
             else { return nil }
             let found = table.differingRows(key)
             // One row shows nothing but its own instance.
-            let owner = key == nil ? nil : (found.rows.first as? UserTaskRecord)?.processInstanceKey ?? Key(0)
+            let owner = key == nil ? nil : (found.first as? UserTaskRecord)?.processInstanceKey ?? Key(0)
             return UnsavedRows(
                 view: view,
                 savedIndex: position.appliedIndex,

@@ -74,8 +74,7 @@ final class UnsavedSearch {
             found.sort { order.precedes($0, $1) }
         }
         self.found = found
-        let instances = query.concernsHistory ? rows.instances.rows : []
-        self.instances = instances.map(\.key)
+        self.instances = query.concernsHistory ? rows.instances.keys : []
         self.ownColumns = rows.view.fields.map { field in
             switch field.source {
             case .own: rows.table.position(of: field.name)
@@ -133,7 +132,7 @@ final class UnsavedSearch {
         guard self.rows.view != .processInstance, let column = table.position(of: "processInstanceKey") else {
             return { table.position(of: $0).map { own[$0] } }
         }
-        guard let place = instances.rows.firstIndex(where: { .integer($0.key.rawValue) == own[column] }) else {
+        guard let place = instances.keys.firstIndex(where: { .integer($0.rawValue) == own[column] }) else {
             let saved = try Self.row(.processInstance, own[column], live)
             return { saved[$0] }
         }
