@@ -13,7 +13,7 @@ load:
   instancesPerSecond: {timer: 3, mailbox: 4, parallel: 3, retries: 3}
   registers: 2
   registerClientsPerNode: 1
-  registerPause: 200ms
+  registerPause: 80ms
 faults:
   - {fault: add-groups, total: 4, after: 2s, lasting: 1s}
 expectations:

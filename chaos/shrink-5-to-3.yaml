@@ -11,7 +11,7 @@ load:
   instancesPerSecond: {timer: 3, mailbox: 4, parallel: 3, retries: 3}
   registers: 2
   registerClientsPerNode: 1
-  registerPause: 200ms
+  registerPause: 80ms
 faults:
   - {fault: retire, target: node 4, after: 2s}
   - {fault: retire, target: node 5, after: 2s}
