@@ -33,6 +33,7 @@ struct ClusterParts: Sendable {
             link: link,
             groups: base.groups,
             files: files,
+            damages: base.damages,
             pace: MovePace(
                 bytesPerSecond: base.configuration.moveBytesPerSecond,
                 groups: base.groups,

@@ -82,7 +82,7 @@ final class DamageWatch: Sendable {
         case let error as RaftLogError where error.code == .corrupted:
             // The history lacks what it was to have from the log.
             note(.history(group: group), error.description)
-        case let error as StateStoreError where error.code == .invalidRow:
+        case let error as StateStoreError where [.invalidRow, .otherRows].contains(error.code):
             note(.state(group: group), error.description)
         default: return false
         }

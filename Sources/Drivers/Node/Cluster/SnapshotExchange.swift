@@ -57,6 +57,7 @@ final class SnapshotExchange: SnapshotInstalling {
     private let receiver: SnapshotReceiver
     private let groups: NodeGroups
     private let files: GroupFiles
+    private let damages: DamageWatch
     let pace: MovePace
 
     init(
@@ -65,6 +66,7 @@ final class SnapshotExchange: SnapshotInstalling {
         link: ClusterLink,
         groups: NodeGroups,
         files: GroupFiles,
+        damages: DamageWatch,
         pace: MovePace,
         logger: Logger
     ) {
@@ -89,6 +91,7 @@ final class SnapshotExchange: SnapshotInstalling {
         self.logger = logger
         self.groups = groups
         self.files = files
+        self.damages = damages
         self.pace = pace
     }
 
@@ -188,7 +191,7 @@ final class SnapshotExchange: SnapshotInstalling {
             try? source.folder.removeOutgoing(number)
             guard isOfPresentState else { return }
             logger.error("a snapshot cannot be made now", metadata: ["group": "\(group)", "error": "\(error)"])
-            if let failure = error as? any StorageFailure, failure.isDamage {
+            if let failure = error as? any StorageFailure, failure.isDamage, !damages.note(error, group: group) {
                 groups.post(group, .damageFound("\(error)"))
             }
         }
