@@ -1,7 +1,6 @@
 import Identifiers
 package import ProcessEngine
 import Records
-import Synchronization
 
 /// What a search has to know of rows that are in memory alone, as they were committed at one moment: those of its
 /// view's table, and the instances they belong to. Whoever has this needs no save to see everything.
@@ -9,65 +8,23 @@ package struct UnsavedRows: Sendable {
     let view: View
     /// How far the state is that was saved last. These rows lie over that one, and over no other.
     let savedIndex: LogIndex
-    let table: any DifferingTable
-    let instances: DifferingRows<ProcessInstanceRecord>
+    let table: DifferingRows
+    let instances: DifferingRows
 }
 
 /// The rows of one table that differ from those that were saved last.
-protocol DifferingTable: Sendable {
-    var layout: [Column] { get }
-    /// Saved rows that are others by now, or gone.
-    var hidden: Set<Key> { get }
-
-    /// Visits every row with the values of some columns.
-    ///
-    /// - Parameters:
-    ///   - wanted: a bit for each column.
-    ///   - take: must not ask this table for anything.
-    func visit(_ wanted: UInt64, _ take: (_ place: Int, _ values: [IndexValue?]) -> Void)
-
-    /// All columns of a row, in the order of `layout`.
-    func values(_ place: Int) -> [ViewValue]
-}
-
-final class DifferingRows<Element: Record>: DifferingTable {
+struct DifferingRows: Sendable {
     let layout: [Column]
-    /// Of the rows, by place.
-    let keys: [Key]
-    let hidden: Set<Key>
-    /// They never change. But fields can only be visited as if they might, and to copy each row for that takes longer
-    /// than the visit.
-    private let rows: Mutex<[Element]>
+    /// What is being saved.
+    var frozen: [any AnyRowPage] = []
+    /// What has changed since. A row that is replaced here does not count among the frozen ones.
+    var changed: [any AnyRowPage] = []
 
-    init(layout: [Column], rows: consuming [Element], keys: [Key], hidden: Set<Key>) {
-        (self.layout, self.keys, self.hidden) = (layout, keys, hidden)
-        self.rows = Mutex(rows)
-    }
-
-    var first: Element? { rows.withLock { $0.first } }
-
-    @_specialize(where Element == ProcessInstanceRecord)
-    func visit(_ wanted: UInt64, _ take: (Int, [IndexValue?]) -> Void) {
-        var look = RowLook(columns: layout.count)
-        rows.withLock { rows in
-            for place in rows.indices {
-                look.begin(wanted)
-                rows[place].fields(&look)
-                take(place, look.values)
-            }
-        }
-    }
-
-    @_specialize(where Element == ProcessInstanceRecord)
-    func values(_ place: Int) -> [ViewValue] {
-        var collector = ValueCollector()
-        rows.withLock { $0[place].fields(&collector) }
-        return collector.values.map(ViewValue.init)
-    }
+    func position(of column: String) -> Int? { layout.firstIndex { $0.name == column } }
 }
 
 extension ViewValue {
-    fileprivate init(_ value: ColumnValue) {
+    init(_ value: ColumnValue) {
         switch value {
         case .null: self = .null
         case .integer(let number): self = .integer(number)
@@ -86,39 +43,22 @@ extension ViewValue {
 }
 
 extension RecordTable {
+    /// Copies only the pages in which something has changed since the last call (decision 213).
+    ///
     /// - Parameter id: of the only row that is asked for; nil for all of them.
     @_specialize(where Element == ProcessInstanceRecord)
-    func differingRows(_ id: Element.ID? = nil) -> DifferingRows<Element> {
-        var (rows, keys, hidden) = ([Element](), [Key](), Set<Key>())
-        let committed = committedRows()
-        let open = changes.begins.first ?? .max
-        func take(_ place: Int) {
-            let slot = layer.slots[place]
-            if slot.isStored, frozen?.places[slot.id] == nil { hidden.insert(Key(slot.id.number)) }
-            guard let row = (slot.notedAt >= open ? committed[place] : nil) ?? layer.rows[place] else { return }
-            rows.append(row)
-            keys.append(Key(slot.id.number))
+    func differingRows(_ id: Element.ID? = nil) -> DifferingRows {
+        let open = OpenRows(since: changes.begins.first ?? .max, committed: committedRows())
+        // No batch that is open has changed what is being saved.
+        let none = OpenRows<Element>(since: .max, committed: [:])
+        guard let id else {
+            return DifferingRows(layout: columns, frozen: frozen?.allPages(none) ?? [], changed: layer.allPages(open))
         }
-        func takeFrozen(_ place: Int, _ frozen: RowLayer<Element>) {
-            let slot = frozen.slots[place]
-            if slot.isStored { hidden.insert(Key(slot.id.number)) }
-            // What has changed since then is in the layer over it.
-            guard layer.places[slot.id] == nil, let row = frozen.rows[place] else { return }
-            rows.append(row)
-            keys.append(Key(slot.id.number))
-        }
-        if let id {
-            if let frozen, let place = frozen.places[id] { takeFrozen(place, frozen) }
-            if let place = layer.places[id] { take(place) }
-        } else {
-            rows.reserveCapacity(differingCount)
-            keys.reserveCapacity(differingCount)
-            if let frozen {
-                for place in frozen.slots.indices where frozen.slots[place].isUsed { takeFrozen(place, frozen) }
-            }
-            for place in layer.slots.indices where layer.slots[place].isUsed { take(place) }
-        }
-        return DifferingRows(layout: columns, rows: exchange(&rows, with: []), keys: keys, hidden: hidden)
+        return DifferingRows(
+            layout: columns,
+            frozen: frozen?.page(of: id, none) ?? [],
+            changed: layer.page(of: id, open)
+        )
     }
 
     /// By place, rows as they were before open batches changed them; nil where there was none.
@@ -181,7 +121,7 @@ extension SQLiteState {
             else { return nil }
             let found = table.differingRows(key)
             // One row shows nothing but its own instance.
-            let owner = key == nil ? nil : (found.first as? UserTaskRecord)?.processInstanceKey ?? Key(0)
+            let owner = key.flatMap { DifferingTable(found).instance(ofRow: $0) ?? Key(0) }
             return UnsavedRows(
                 view: view,
                 savedIndex: position.appliedIndex,

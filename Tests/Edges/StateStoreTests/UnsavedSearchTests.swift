@@ -81,6 +81,16 @@ import Testing
             }
         }
 
+        /// The short way alone, and without a random number.
+        func moveFromMemory() throws {
+            guard let ended = try state.takeEnded(limit: 3, at: LogIndex(index)) else { return }
+            _ = try state.forgetEnded(try archiver.add([ended], now: 0))
+        }
+
+        func searchUnsaved(_ request: SearchRequest) throws -> SearchPage? {
+            try state.unsavedRows(of: request.view).flatMap { try pool.search(request, over: $0) }
+        }
+
         mutating func request() -> SearchRequest {
             let view = random.pick([View.processInstance, .processInstance, .userTask])
             func field(_ name: String) -> Int { view.position(name) }
@@ -91,7 +101,7 @@ import Testing
             let filters: [SearchFilter] = [
                 .all([]), .compare(field: field("state"), .equal, values: [.text(random.pick(words))]),
                 .compare(field: field("state"), .notIn, values: [.text(random.pick(words)), .text("other")]),
-                .compare(field: field(text), .notEqual, values: [.text(random.pick(["b", "é", "ann"]))]),
+                .compare(field: field(text), .notEqual, values: [.text(random.pick(["b", "é", "e\u{301}", "ann"]))]),
                 .compare(field: field(text), .exists, values: [.integer(Int64(random.next(below: 2)))]),
                 .compare(field: field(date), .less, values: [.integer(counter / 60)]),
                 .any([
@@ -156,6 +166,41 @@ import Testing
                 #expect(try world.pool.search(request) == page, "\(request)")
             }
             #expect(compared > 40)
+        }
+    }
+
+    @Test(arguments: 1...6) func `searches that share pages with earlier ones see every change`(seed: UInt64) throws {
+        try withFolder { folder in
+            // given: two states to which the same happens; one is saved before each search, the other hardly ever
+            try withFolder { other in
+                var worlds = [try World(folder, seed: seed), try World(other, seed: seed)]
+                var chance = SplitMix64(seed: ~seed)
+                let requests = (0..<6).map { _ in (worlds[0].request(), worlds[1].request()).0 }
+                for round in 0..<80 {
+                    let (count, isKept) = (round == 0 ? 400 : chance.next(below: 6), chance.next(below: 4) > 0)
+                    let state = worlds[0].state
+                    let before = try requests.map { try worlds[1].pool.search($0) }
+
+                    // when: a batch is open at first, and is then kept or taken back
+                    for place in worlds.indices {
+                        let (active, tasks) = (worlds[place].active, worlds[place].tasks)
+                        try worlds[place].state.begin()
+                        for _ in 0..<count { try worlds[place].change() }
+                        if !isKept { (worlds[place].active, worlds[place].tasks) = (active, tasks) }
+                    }
+                    let during = try requests.map(worlds[0].searchUnsaved)
+                    for world in worlds { if isKept { world.state.keep() } else { try world.state.rollback() } }
+                    try worlds[1].save()
+                    if round % 5 == 2 { try worlds[0].moveFromMemory() }
+                    if round % 30 == 14 { try state.beginSaving(Sample.position(UInt64(round))) }
+                    if round % 30 == 24 { try state.endSaving() }
+
+                    // then
+                    #expect(during == before, "round \(round)")
+                    let after = try requests.map { try worlds[1].pool.search($0) }
+                    #expect(try requests.map(worlds[0].searchUnsaved) == after, "round \(round)")
+                }
+            }
         }
     }
 
