@@ -83,8 +83,10 @@ package struct GroupStatus: Hashable, Sendable {
     package var leader: UInt64? = nil
     /// What this node is in the group: `leader`, `follower`, `candidate`, `learner` or `none`.
     package var role = ""
-    /// What this node's state came to when it was last saved, for comparison between nodes; 32 hexadecimal digits.
+    /// What this node's state came to at `digestIndex`; 32 hexadecimal digits.
     package var digest: String? = nil
+    /// The entry that `digest` belongs to. All nodes must have the same digest at the same entry.
+    package var digestIndex: LogIndex = .zero
     /// How sure it is that this node's state is right.
     package var state = StateStanding.sound
     /// Why it is not, in words for the operator.

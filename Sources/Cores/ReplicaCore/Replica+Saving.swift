@@ -217,6 +217,7 @@ extension Replica {
     func adopt(_ installed: any TransactionalState) throws {
         featureLevel = try machine.featureLevel(of: installed)
         state = installed
+        checkedDigest = nil
         archived = []
         areQuarantinesDue = false
         unsaved = Unsaved()

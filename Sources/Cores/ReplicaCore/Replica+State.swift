@@ -141,7 +141,7 @@ extension Replica {
                 floor: check.index
             )
         }
-        checkedIndex = check.index
+        (checkedIndex, checkedDigest) = (check.index, check.digest)
         actions.append(.tell(StateReport(index: check.index, finding: .digest(check.digest))))
         follow(vote.reached(check.index, members: check.members, digest: check.digest))
     }

@@ -103,6 +103,8 @@ package final class Replica {
     /// When the leader has the states compared next, and the last entry that was compared.
     var nextCheck: WallTime = .max
     var checkedIndex: LogIndex = .zero
+    /// What the state came to there; nil if it has been replaced since.
+    var checkedDigest: StateDigest?
     /// Entries that were left out and whose marker is still to come.
     var voidedEntries: [LogIndex] = []
     /// What the log says beyond what is applied, while nothing can be.
@@ -260,8 +262,13 @@ package final class Replica {
     /// What a leader knows of each member.
     package var peers: [PeerStatus] { raft.role == .leader ? withRaft { $0.status.peers } : [] }
     package var digest: StateDigest { state.digest }
-    /// As of the last save.
-    package var savedDigest: StateDigest { state.savedDigest }
+    /// The newest digest that takes no work to tell: that of the last check or the last save. Members save at
+    /// different times, so only digests of the same entry can be compared.
+    package var knownDigest: (index: LogIndex, digest: StateDigest) {
+        let saved = state.position.appliedIndex
+        guard let checkedDigest, checkedIndex > saved else { return (saved, state.savedDigest) }
+        return (checkedIndex, checkedDigest)
+    }
     /// What is quarantined, at most as much as is shown.
     package var quarantines: [QuarantineRecord] {
         get throws { try state.quarantines(limit: limits.shownQuarantines) }

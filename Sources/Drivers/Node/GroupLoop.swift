@@ -474,7 +474,7 @@ final class GroupLoop: @unchecked Sendable {
             snapshot.role = replica.role
             snapshot.membership = replica.latestMembership
             snapshot.peers = host.peers
-            snapshot.digest = replica.savedDigest
+            (snapshot.digestIndex, snapshot.digest) = replica.knownDigest
             snapshot.damage = replica.damage?.reason
             snapshot.block = replica.block.map { "entry \($0.index) cannot be applied: \($0.reason)" }
             snapshot.isSplit = replica.isSplit

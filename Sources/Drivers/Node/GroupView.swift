@@ -35,7 +35,9 @@ struct GroupView {
     var membership = Membership()
     /// What a leader knows of the members.
     var peers: [PeerStatus] = []
+    /// What the state came to at the entry `digestIndex`.
     var digest = StateDigest()
+    var digestIndex = LogIndex.zero
     /// Why the state serves nothing until it is replaced; nil for a sound one.
     var damage: String?
     /// Why the state stands still; nil for one that does not.

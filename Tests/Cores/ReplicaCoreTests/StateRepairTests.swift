@@ -91,6 +91,17 @@ import Testing
         for member in trio.members { #expect(member.replica.confirmedIndex == index) }
     }
 
+    @Test func `members tell the digest of the last check before any of them has saved it`() throws {
+        let (trio, leader, _) = try started()
+
+        try settle(trio, milliseconds: 1_000)
+
+        for member in trio.members {
+            #expect(member.replica.hasUnsaved)
+            #expect(member.replica.knownDigest == (leader.replica.appliedIndex, leader.replica.digest))
+        }
+    }
+
     @Test func `a leader with a rotten row is outvoted, the others go on, and it is repaired`() throws {
         let (trio, old, others) = try started()
         try rot(old, "UPDATE job SET activations = activations + 5")

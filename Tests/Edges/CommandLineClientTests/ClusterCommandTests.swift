@@ -28,7 +28,7 @@ private func statusBody(
     """
     {"clusterId":"\(cluster)","nodeId":2,"version":"1.0.0","notReadyReason":\(notReady),"lagReason":\(lag),\(level)"groups":[\
     {"group":1,"leader":\(leader),"role":"follower","isHealthy":true,"term":4,"commitIndex":17,"appliedIndex":16,\
-    "behind":1204,"leaderSilenceMilliseconds":90,"digest":"00ff"}]}
+    "behind":1204,"leaderSilenceMilliseconds":90,"digest":"00ff","digestIndex":15}]}
     """
 }
 
@@ -52,8 +52,8 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
                 "1     10.0.0.1:9301  voter  yes        0,1         0      -",
                 "2     10.0.0.2:9301  voter  yes        -       1,234  -3 ms",
                 "3     10.0.0.3:9301  voter  yes        -           -      -", "",
-                "GROUP  LEADER  THIS NODE  TERM  COMMITTED  APPLIED  BEHIND  HEARD  SAVED DIGEST",
-                "    1       1  follower      4         17       16   1,204  90 ms  00ff",
+                "GROUP  LEADER  THIS NODE  TERM  COMMITTED  APPLIED  BEHIND  HEARD  DIGEST  AS OF",
+                "    1       1  follower      4         17       16   1,204  90 ms  00ff       15",
             ]
         )
     }

@@ -86,9 +86,11 @@ import Testing
                     "state":"sound","stateReason":null,"featureLevel":1,"supportedFeatureLevel":2,"heldBackBy":[1,4],\
                     "groups":[\
                     {"group":0,"leader":3,"role":"leader","isHealthy":true,"term":1,"commitIndex":1,"appliedIndex":1,\
-                    "behind":0,"leaderSilenceMilliseconds":null,"digest":null,"state":"sound","stateReason":null,\
+                    "behind":0,"leaderSilenceMilliseconds":null,"digest":null,"digestIndex":0,\
+                    "state":"sound","stateReason":null,\
                     "confirmedIndex":0},{"group":1,"leader":1,"role":"follower","isHealthy":true,"term":1,"commitIndex":1,\
-                    "appliedIndex":1,"behind":7,"leaderSilenceMilliseconds":120,"digest":"00ff","state":"sound",\
+                    "appliedIndex":1,"behind":7,"leaderSilenceMilliseconds":120,"digest":"00ff","digestIndex":0,\
+                    "state":"sound",\
                     "stateReason":null,"confirmedIndex":0}]}
                     """
             )

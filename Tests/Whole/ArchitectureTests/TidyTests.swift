@@ -50,6 +50,17 @@ import Testing
         }
     }
 
+    @Test func `what drills must not find in a log is something that a server can say`() throws {
+        let files = try Project.files(in: "Sources")
+        let signs = try #require(files.first { $0.path.hasSuffix("/LogSign.swift") }).lines
+            .filter { $0.contains(" case ") }.map { "\($0.split(separator: "\"")[1])" }
+        let texts = files.filter { !["Tools", "Kits"].contains($0.room) && !$0.path.contains("Planted") }
+            .flatMap(\.lines).filter { $0.contains("\"") && !$0.contains("//") }
+
+        #expect(!signs.isEmpty)
+        for sign in signs { #expect(texts.contains { $0.contains(sign) }, "no server says '\(sign)'") }
+    }
+
     @Test func `files are named after what is in them`() throws {
         let banned = ["Utils", "Util", "Helpers", "Helper", "Manager", "Misc"]
         for file in try Self.files() {

@@ -61,7 +61,7 @@ package struct NodeStatus: StatusGateway {
         )
         status.leader = view.leader?.rawValue
         status.role = roleName(view)
-        status.digest = view.digest.text
+        (status.digest, status.digestIndex) = (view.digest.text, view.digestIndex)
         (status.state, status.stateReason) = Self.standing(view, group: runner.group)
         status.confirmedIndex = view.confirmedIndex
         let lag = runner.lag

@@ -12,9 +12,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             HEALTHY: all is well. DEGRADED: requests are served, but a member is away or something needs a look. \
             UNHEALTHY: a group has no leader, or fewer than a majority of the voters are connected.
 
-            BEHIND is how many decisions a member lacks, CLOCK how far its clock is off. SAVED DIGEST is of the \
-            state as it was last saved, which may be seconds behind APPLIED: two nodes that have stood at the same \
-            entry for that long must have the same.
+            BEHIND is how many decisions a member lacks, CLOCK how far its clock is off. DIGEST sums up the \
+            state at the entry under AS OF: two nodes that show the same entry must show the same digest.
 
             The exit code is 1 when the cluster is unhealthy or the server cannot be reached, and with --strict also \
             when it is degraded.

@@ -224,7 +224,7 @@ struct ClusterView: Equatable, Sendable {
         var table = Table([
             .number("GROUP"), .number("LEADER"), .text("THIS NODE"), .number("TERM").dropped(2),
             .number("COMMITTED").dropped(1),
-            .number("APPLIED"), .number("BEHIND"), .number("HEARD"), .text("SAVED DIGEST"),
+            .number("APPLIED"), .number("BEHIND"), .number("HEARD"), .text("DIGEST"), .number("AS OF"),
         ])
         for group in groups {
             let leader = group.digits("leader")
@@ -237,7 +237,8 @@ struct ClusterView: Equatable, Sendable {
                 hasReplica ? behind : "-",
                 group.member("leaderSilenceMilliseconds")?.integerValue.map { "\($0) ms" } ?? "-",
                 // Enough to see that two differ.
-                digest.isEmpty ? "-" : width == nil ? digest : String(digest.prefix(8)),
+                digest.isEmpty ? "-" : width == nil ? digest : String(digest.prefix(6)),
+                digest.isEmpty ? "-" : group.digits("digestIndex"),
             ])
         }
         return lines + Self.styled(table, width: width, style: style)

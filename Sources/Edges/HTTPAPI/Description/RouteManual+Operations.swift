@@ -76,7 +76,7 @@ extension RouteManual {
         "notReadyReason lagReason stateReason": .text.orNull, "heldBackBy": [.integer],
         "groups": [
             [
-                "group term commitIndex appliedIndex behind confirmedIndex": .integer, "role state": .text,
+                "group term commitIndex appliedIndex behind digestIndex confirmedIndex": .integer, "role state": .text,
                 "isHealthy": .boolean, "leader leaderSilenceMilliseconds": .integer.orNull,
                 "digest stateReason": .text.orNull,
             ]

@@ -60,6 +60,7 @@ enum AdministrationRoutes {
                 writer.nullMember("leaderSilenceMilliseconds")
             }
             writer.optionalMember("digest", group.digest)
+            writer.member("digestIndex", group.digestIndex.rawValue)
             writer.member("state", group.state.rawValue)
             writer.optionalMember("stateReason", group.stateReason)
             writer.member("confirmedIndex", group.confirmedIndex.rawValue)

@@ -18,6 +18,8 @@ struct NodeView: Hashable, Sendable {
         var term: Int64
         var appliedIndex: Int64
         var digest: String?
+        /// The entry that the digest belongs to; nil where the node does not say.
+        var digestIndex: Int64?
     }
 
     var nodeID: Int64?
@@ -54,7 +56,8 @@ struct NodeView: Hashable, Sendable {
                 leader: item.integer("leader"),
                 term: item.integer("term") ?? 0,
                 appliedIndex: item.integer("appliedIndex") ?? 0,
-                digest: item["digest"].stringValue
+                digest: item["digest"].stringValue,
+                digestIndex: item.integer("digestIndex")
             )
         }
         self.init(nodeID: status.integer("nodeId"), groups: groups, isReachable: true)

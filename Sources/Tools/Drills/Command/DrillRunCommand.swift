@@ -99,6 +99,8 @@ struct DrillRunCommand: AsyncParsableCommand {
                     var record = record
                     record.isShort = finalOptions.isShort
                     try ReportFolder.write(record, history, to: finalOptions.reportFolder)
+                    let logs = stage.isForeign ? [] : (0..<stage.cluster.count).map(stage.cluster.logPath)
+                    try ReportFolder.keepLogs(logs, of: record, in: finalOptions.reportFolder)
                     let lines =
                         isStory
                         ? DemoStory.summary(record) : ReportFolder.lines(record, folder: finalOptions.reportFolder)

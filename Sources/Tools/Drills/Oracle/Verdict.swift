@@ -69,7 +69,7 @@ struct Verdict: Hashable, Sendable {
         return Verdict(
             expectation: "all nodes have the same state",
             found: known.count < count
-                ? "\(known.count) of \(count) nodes told their digest"
+                ? "\(known.count) of \(count) nodes told a recent digest"
                 : Set(known).count == 1 ? "digest \(known[0])" : "digests \(known.joined(separator: ", "))",
             holds: known.count == count && Set(known).count == 1
         )

@@ -1,6 +1,7 @@
 import ProcessKit
 
-/// Where a drill's report is kept: report.md, report.html, report.json, history.jsonl.
+/// Where a drill's report is kept: report.md, report.html, report.json, history.jsonl, and the nodes'
+/// logs if it failed.
 enum ReportFolder {
     static func write(_ record: DrillRecord, _ history: RegisterHistory, to folder: String) throws {
         try Files.makeFolder(folder)
@@ -8,6 +9,18 @@ enum ReportFolder {
         try Files.write(Array(HTMLReport.text(record).utf8), to: "\(folder)/report.html")
         try Files.write(JSONReport.bytes(record), to: "\(folder)/report.json")
         if !history.operations.isEmpty { try history.write(path: "\(folder)/history.jsonl") }
+    }
+
+    /// Keeps the logs of a drill that failed, and removes those of an earlier one.
+    ///
+    /// - Parameter paths: of the logs, by node.
+    static func keepLogs(_ paths: [String], of record: DrillRecord, in folder: String) throws {
+        Files.removeTree("\(folder)/node-logs")
+        guard !record.hasPassed, !paths.isEmpty else { return }
+        try Files.makeFolder("\(folder)/node-logs")
+        for (node, path) in paths.enumerated() {
+            if let log = Files.contents(path) { try Files.write(log, to: "\(folder)/node-logs/\(node + 1).log") }
+        }
     }
 
     /// The short form on standard output.

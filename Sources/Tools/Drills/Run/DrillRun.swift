@@ -291,44 +291,33 @@ final class DrillRun: Sendable {
         }
     }
 
+    private func logLines(_ node: Int) -> [Substring] {
+        (Files.text(self.cluster.logPath(node)) ?? "").split(separator: "\n")
+    }
+
     /// Every node logs every alarm, also those that it raised without a quorum.
     private func falseAlarms() -> [String] {
-        let lines = (0..<self.cluster.count).flatMap { node in
-            (Files.text(self.cluster.logPath(node)) ?? "").split(separator: "\n").filter { $0.contains("alarm raised") }
-        }
+        let lines = (0..<self.cluster.count).flatMap(self.logLines).filter { $0.contains(LogSign.alarm.rawValue) }
         let kinds = self.scenario.expectations.noAlarms
         return lines.filter { line in kinds.contains { line.contains("\($0):") } }.map { String($0.prefix(300)) }
     }
 
-    /// What a node calls impossible in its log: no fault may bring that about.
+    /// What a node calls impossible in its log. A state that differs is repaired within moments: only the log tells.
     private func contradictions() -> [Finding] {
-        (0..<self.cluster.count).flatMap { node in
-            (Files.text(self.cluster.logPath(node)) ?? "").split(separator: "\n").filter { line in
-                line.contains("consensus alarm") || line.contains("the state differs from its leader")
-            }.prefix(3).map { Finding(.wrong, "node \(node + 1) says: \($0.prefix(400))") }
+        let signs = LogSign.contradictions(under: self.scenario.faults.map(\.kind))
+        return (0..<self.cluster.count).flatMap { node in
+            self.logLines(node).filter { line in signs.contains { line.contains($0.rawValue) } }
+                .prefix(3).map { Finding(.wrong, "node \(node + 1) says: \($0.prefix(400))") }
         }
     }
 
-    /// What each node's state comes to, once all have applied the same.
+    /// What each node's state comes to, once all tell of the same entry, and that is behind all that the load did.
     private func digests() -> [String?] {
-        var last: [String?] = []
-        _ = waitFor(seconds: 10, every: 0.1) { () -> Bool? in
-            var views = self.cluster.present.map { NodeView.ask(self.cluster.addresses[$0]) }
-            // For a group that a node does not have, the first node that has it speaks.
-            let replicas = views.flatMap(\.groups).filter { $0.role != .none }
-            for place in views.indices {
-                views[place].groups = views[place].groups.map { own in
-                    own.role == .none && own.digest == nil ? replicas.first { $0.group == own.group } ?? own : own
-                }
-            }
-            last = views.map { view in
-                let parts = view.groups.sorted { $0.group < $1.group }.compactMap { $0.digest }
-                return parts.isEmpty ? nil : parts.joined(separator: "/")
-            }
-            let applied = Set(views.map { $0.groups.sorted { $0.group < $1.group }.map { $0.appliedIndex } })
-            return applied.count == 1 && Set(last).count == 1 ? true : nil
+        var comparison = DigestComparison()
+        _ = waitFor(seconds: 10, every: 0.1) {
+            comparison.look(at: self.cluster.present.map { NodeView.ask(self.cluster.addresses[$0]) }) ? true : nil
         }
-        return last
+        return comparison.digests
     }
 
     private func alarms(_ metrics: MetricWatch) -> [FaultRecord.Proof] {

@@ -1,0 +1,32 @@
+/// Compares what the nodes' states come to. States go on changing after the load, when leases and messages expire, so
+/// only digests of the same entry say anything.
+struct DigestComparison {
+    /// By node, as of the last look: each group's digest and its entry. Nil for a node that tells none, or an old
+    /// one.
+    private(set) var digests: [String?] = []
+    /// By group: how far the foremost node was at the first look. Older digests do not count.
+    private var floors: [Int64: Int64] = [:]
+
+    /// - Returns: whether all nodes tell the same digests of the same entries, and these are recent enough.
+    mutating func look(at views: [NodeView]) -> Bool {
+        let replicas = views.flatMap(\.groups).filter { $0.role != .none }
+        if self.floors.isEmpty {
+            self.floors = Dictionary(replicas.map { ($0.group, $0.appliedIndex) }, uniquingKeysWith: max)
+        }
+        let told = views.map { view in
+            // For a group that a node does not have, the first node that has it speaks.
+            view.groups.sorted { $0.group < $1.group }.map { own in
+                own.role == .none && own.digest == nil ? replicas.first { $0.group == own.group } ?? own : own
+            }
+        }
+        let texts = told.map { $0.compactMap { group in group.digest.map { "\($0) at entry \(group.entryOfDigest)" } } }
+        let isRecent = told.map { $0.allSatisfy { $0.entryOfDigest >= self.floors[$0.group] ?? 0 } }
+        self.digests = zip(texts, isRecent).map { $0.isEmpty || !$1 ? nil : $0.joined(separator: " / ") }
+        return Set(self.digests).count == 1 && !isRecent.contains(false)
+    }
+}
+
+extension NodeView.Group {
+    /// Older versions do not say.
+    fileprivate var entryOfDigest: Int64 { self.digestIndex ?? self.appliedIndex }
+}
