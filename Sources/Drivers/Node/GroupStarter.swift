@@ -225,7 +225,8 @@ struct GroupStarter {
 
     /// Groups share the room for what was read, and for what is not saved yet.
     static func stateOptions(groups: Int) -> StateOptions {
-        var options = StateOptions(cacheBytes: max(1 << 20, (128 << 20) / groups))
+        var options = StateOptions()
+        options.cacheBytes = min(options.cacheBytes, max(1 << 20, (128 << 20) / groups))
         options.readerCacheBytes = min(options.readerCacheBytes, options.cacheBytes / 2)
         options.unsavedBytes = min(options.unsavedBytes, max(8 << 20, (128 << 20) / groups))
         return options
