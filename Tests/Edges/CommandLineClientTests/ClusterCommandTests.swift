@@ -83,7 +83,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
 
         let line = try #require(view.lines(width: 80, style: .plain).last)
 
-        #expect(line.split(separator: " ").joined(separator: " ") == "1 3 none 4 17 - - - -")
+        #expect(line.split(separator: " ").joined(separator: " ") == "1 3 none 4 17 - - - - -")
     }
 
     @Test func `a move is shown while it goes on, and leaves the cluster healthy`() throws {

@@ -64,6 +64,7 @@ import Testing
                 for task in tasks
                 where try state.rows(UserTaskRecord.self).get(Sample.key(task))?.processInstanceKey == Sample.key(key) {
                     _ = try state.rows(UserTaskRecord.self).update(Sample.key(task)) { $0.state = .canceled }
+                    tasks.removeAll { $0 == task }
                 }
                 try state.endProcessInstance(Sample.key(key), state: .completed, at: GroupTime(counter))
             }
@@ -196,9 +197,9 @@ import Testing
                     if round % 30 == 24 { try state.endSaving() }
 
                     // then
-                    #expect(during == before, "round \(round)")
+                    try #require(during == before, "round \(round)")
                     let after = try requests.map { try worlds[1].pool.search($0) }
-                    #expect(try requests.map(worlds[0].searchUnsaved) == after, "round \(round)")
+                    try #require(try requests.map(worlds[0].searchUnsaved) == after, "round \(round)")
                 }
             }
         }

@@ -1,5 +1,5 @@
-/// Words whose absence from the nodes' logs a drill takes for good news. If a server no longer wrote them, no drill would
-/// notice: so a test looks for each of them in the server's sources.
+/// Words whose absence from the nodes' logs a drill takes for good news. If a server no longer wrote them, no drill
+/// would notice: so a test looks for each of them in the server's sources.
 enum LogSign: String, CaseIterable {
     case alarm = "alarm raised"
     case consensusAlarm = "consensus alarm"
