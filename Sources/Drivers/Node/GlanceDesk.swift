@@ -5,10 +5,13 @@ import Synchronization
 
 /// Where searches ask for the rows that a group has in memory alone, and its thread hands them out.
 final class GlanceDesk: Sendable {
+    enum Wanted: Sendable {
+        case row(View, Key)
+        case page(UnsavedSelection)
+    }
+
     private struct Glance {
-        let view: View
-        /// Of the only row that is wanted; nil for all.
-        let key: Key?
+        let wanted: Wanted
         let deadline: WallTime
         let waiter: CheckedContinuation<UnsavedRows?, Never>
     }
@@ -19,6 +22,9 @@ final class GlanceDesk: Sendable {
 
     /// Milliseconds that somebody waits for a thread that a disk may hold up.
     private static let patience: Int64 = 2_000
+    /// For so many searches of a turn the page is picked. Further ones share a copy of all rows, which takes the thread
+    /// about as long as picking twice.
+    private static let pagesPerTurn = 4
 
     init(mailbox: GroupMailbox, clock: NodeClock) {
         self.mailbox = mailbox
@@ -26,9 +32,9 @@ final class GlanceDesk: Sendable {
     }
 
     /// - Returns: nil if everything has to be saved first.
-    func ask(_ view: View, key: Key? = nil) async -> UnsavedRows? {
+    func ask(_ wanted: Wanted) async -> UnsavedRows? {
         await withCheckedContinuation { waiter in
-            let glance = Glance(view: view, key: key, deadline: clock.now + Self.patience, waiter: waiter)
+            let glance = Glance(wanted: wanted, deadline: clock.now + Self.patience, waiter: waiter)
             let isClosed = glances.withLock { glances in
                 if !glances.isClosed { glances.open.append(glance) }
                 return glances.isClosed
@@ -37,21 +43,28 @@ final class GlanceDesk: Sendable {
         }
     }
 
-    /// Called by the group's thread. Searches of the same view share what they get.
-    func answer(_ rows: (View, Key?) -> UnsavedRows?) {
+    /// Called by the group's thread.
+    ///
+    /// - Parameter state: nil if nothing of it may be shown.
+    func answer(from state: SQLiteState?) {
         let glances = glances.withLock { glances in
             defer { glances.open = [] }
             return glances.open
         }
         guard !glances.isEmpty else { return }
         var known: [View: UnsavedRows?] = [:]
+        var pages = 0
         for glance in glances {
-            if glance.key == nil, let shared = known[glance.view] {
-                glance.waiter.resume(returning: shared)
-                continue
+            let found: UnsavedRows?
+            switch glance.wanted {
+            case .row(let view, let key): found = state?.unsavedRows(of: view, key: key)
+            case .page(let selection) where pages < Self.pagesPerTurn:
+                pages += 1
+                found = state?.unsavedRows(for: selection)
+            case .page(let selection):
+                found = known[selection.view] ?? state?.unsavedRows(of: selection.view)
+                known.updateValue(found, forKey: selection.view)
             }
-            let found = rows(glance.view, glance.key)
-            if glance.key == nil { known.updateValue(found, forKey: glance.view) }
             glance.waiter.resume(returning: found)
         }
     }

@@ -197,9 +197,7 @@ final class GroupLoop: @unchecked Sendable {
     private func endStep() -> Progress {
         guard !finishStep(), let ended = turn.take() else { return .goesOn }
         if let step = ended.step { leavingSteps.append((step, replica.archivedInAll)) }
-        runner.glances.answer { [replica, files] in
-            replica.damage == nil ? files.state.unsavedRows(of: $0, key: $1) : nil
-        }
+        runner.glances.answer(from: replica.damage == nil ? files.state : nil)
         let givenBefore = given
         giveEnded()
         pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)

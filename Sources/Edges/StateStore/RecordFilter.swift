@@ -2,21 +2,14 @@ import ProcessEngine
 import Records
 
 /// A filter of a search, asked of records in memory. It means what `SearchCondition` says in SQL.
-struct RecordFilter: Equatable {
-    /// Texts are equal only if their bytes are, which is not how strings compare.
-    private struct Operand: Equatable {
-        let value: ViewValue
-
-        static func == (left: Operand, right: Operand) -> Bool { SearchOrder.compare(left.value, right.value) == 0 }
-    }
-
-    private indirect enum Condition: Equatable {
+struct RecordFilter {
+    private indirect enum Condition {
         case all([Condition])
         case any([Condition])
         /// Whether a column has one of the values. Null is none of them.
-        case isOneOf(column: Int, [Operand], Bool)
+        case isOneOf(column: Int, [ViewValue], Bool)
         case isNull(column: Int, Bool)
-        case compares(column: Int, ComparisonOperator, Operand)
+        case compares(column: Int, ComparisonOperator, ViewValue)
     }
 
     /// With more values than this an index of SQLite's is faster, and can be interrupted.
@@ -50,7 +43,7 @@ struct RecordFilter: Equatable {
             return conditions
         }
         switch filter {
-        case .all(let filters): return each(filters).map { .all($0) }
+        case .all(let filters): return each(filters).map { $0.count == 1 ? $0[0] : .all($0) }
         case .any(let filters): return each(filters).map { .any($0) }
         case .compare(let position, let comparison, let values):
             let field = view.fields[position]
@@ -74,12 +67,12 @@ struct RecordFilter: Equatable {
         switch comparison {
         case .equal where values == [.null]: return .isNull(column: column, true)
         case .notEqual where values == [.null]: return .isNull(column: column, false)
-        case .equal, .in: return .isOneOf(column: column, known.map(Operand.init), true)
-        case .notEqual, .notIn: return .isOneOf(column: column, known.map(Operand.init), false)
+        case .equal, .in: return .isOneOf(column: column, known, true)
+        case .notEqual, .notIn: return .isOneOf(column: column, known, false)
         case .exists: return .isNull(column: column, values == [.integer(0)])
         case .less, .lessOrEqual, .greater, .greaterOrEqual:
             guard case .own = field.source else { return nil }
-            return .compares(column: column, comparison, Operand(value: values[0]))
+            return .compares(column: column, comparison, values[0])
         case .like: return nil
         }
     }
@@ -93,11 +86,14 @@ struct RecordFilter: Equatable {
         case .any(let conditions): return conditions.contains { passes($0, values) }
         case .isNull(let column, let expected): return (values[column] == nil) == expected
         case .isOneOf(let column, let known, let expected):
+            // States and keys, which most filters ask for.
+            if case .integer(let number)? = values[column] { return known.contains(.integer(number)) == expected }
             guard values[column] != nil else { return !expected }
-            return known.contains(Operand(value: ViewValue(values[column]))) == expected
+            let value = ViewValue(values[column])
+            return known.contains { SearchOrder.compare($0, value) == 0 } == expected
         case .compares(let column, let comparison, let other):
             guard values[column] != nil else { return false }
-            let order = SearchOrder.compare(ViewValue(values[column]), other.value)
+            let order = SearchOrder.compare(ViewValue(values[column]), other)
             return switch comparison {
             case .less: order < 0
             case .lessOrEqual: order <= 0
@@ -111,7 +107,7 @@ struct RecordFilter: Equatable {
 
 extension SearchFilter {
     /// Values, and conditions without any.
-    fileprivate var valueCount: Int {
+    var valueCount: Int {
         switch self {
         case .all(let filters), .any(let filters): filters.reduce(1) { $0 + $1.valueCount }
         case .compare(_, _, let values), .element(_, let values): max(1, values.count)

@@ -1,6 +1,7 @@
 import Identifiers
 package import ProcessEngine
 import Records
+import Synchronization
 
 /// What a search has to know of rows that are in memory alone, as they were committed at one moment: those of its
 /// view's table, and the instances they belong to. Whoever has this needs no save to see everything.
@@ -8,23 +9,82 @@ package struct UnsavedRows: Sendable {
     let view: View
     /// How far the state is that was saved last. These rows lie over that one, and over no other.
     let savedIndex: LogIndex
-    let table: DifferingRows
-    let instances: DifferingRows
+    let table: any DifferingTable
+    let instances: DifferingRows<ProcessInstanceRecord>
 }
 
-/// The rows of one table that differ from those that were saved last.
-struct DifferingRows: Sendable {
-    let layout: [Column]
-    /// What is being saved.
-    var frozen: [any AnyRowPage] = []
-    /// What has changed since. A row that is replaced here does not count among the frozen ones.
-    var changed: [any AnyRowPage] = []
+/// The rows of one table that differ from those that were saved last, or those of them that somebody needs.
+protocol DifferingTable: Sendable {
+    var layout: [Column] { get }
+    /// Saved rows that are others by now, or gone.
+    var hidden: [Key] { get }
+    /// By place: whether a row may have been saved before.
+    var isSaved: [Bool] { get }
+    /// How many rows passed the filter, if only those up to the end of a page were copied.
+    var passing: Int? { get }
 
-    func position(of column: String) -> Int? { layout.firstIndex { $0.name == column } }
+    /// Visits every row with the values of some columns.
+    ///
+    /// - Parameters:
+    ///   - wanted: a bit for each column.
+    ///   - take: must not ask this table for anything.
+    func visit(_ wanted: UInt64, _ take: (_ place: Int, _ values: [IndexValue?]) -> Void)
+
+    /// All columns of a row, in the order of `layout`.
+    func values(_ place: Int) -> [ViewValue]
+}
+
+final class DifferingRows<Element: Record>: DifferingTable {
+    let layout: [Column]
+    /// Of the rows, by place.
+    let keys: [Key]
+    /// Of all rows that were looked at, copied or not.
+    let present: [Key]
+    let hidden: [Key]
+    let isSaved: [Bool]
+    let passing: Int?
+    /// They never change. But fields can only be visited as if they might, and to copy each row for that takes longer
+    /// than the visit.
+    private let rows: Mutex<[Element]>
+
+    /// - Parameter chosen: where those rows are that were copied.
+    fileprivate init(
+        _ layout: [Column],
+        _ rows: consuming [Element],
+        _ chosen: [CommittedPlace],
+        of all: CommittedPlaces,
+        passing: Int?
+    ) {
+        (self.layout, self.hidden, self.passing) = (layout, all.hidden, passing)
+        (self.keys, self.isSaved, self.present) = (chosen.map(\.key), chosen.map(\.isSaved), all.places.map(\.key))
+        self.rows = Mutex(rows)
+    }
+
+    /// The instances that the rows belong to, where they are not the rows themselves.
+    var owners: [Key] { rows.withLock { $0.compactMap { ($0 as? UserTaskRecord)?.processInstanceKey } } }
+
+    @_specialize(where Element == ProcessInstanceRecord)
+    func visit(_ wanted: UInt64, _ take: (Int, [IndexValue?]) -> Void) {
+        var look = RowLook(columns: layout.count)
+        rows.withLock { rows in
+            for place in rows.indices {
+                look.begin(wanted)
+                rows[place].fields(&look)
+                take(place, look.values)
+            }
+        }
+    }
+
+    @_specialize(where Element == ProcessInstanceRecord)
+    func values(_ place: Int) -> [ViewValue] {
+        var collector = ValueCollector()
+        rows.withLock { $0[place].fields(&collector) }
+        return collector.values.map(ViewValue.init)
+    }
 }
 
 extension ViewValue {
-    init(_ value: ColumnValue) {
+    fileprivate init(_ value: ColumnValue) {
         switch value {
         case .null: self = .null
         case .integer(let number): self = .integer(number)
@@ -42,23 +102,106 @@ extension ViewValue {
     }
 }
 
+/// Where a committed row is in memory.
+private struct CommittedPlace {
+    enum Layer {
+        case frozen
+        case changed
+        /// An open batch has changed it since.
+        case former
+    }
+
+    let key: Key
+    let place: Int
+    let layer: Layer
+    let isSaved: Bool
+}
+
+private struct CommittedPlaces {
+    var places: [CommittedPlace] = []
+    var hidden: [Key] = []
+}
+
+/// Which of the rows that differ are copied.
+enum RowChoice {
+    case all
+    /// Nothing is told of any other.
+    case row(Key)
+    /// The keys of the others are told.
+    case rows([Key])
+    /// The same, for those up to the end of a search's page.
+    case page(UnsavedSelection)
+}
+
 extension RecordTable {
-    /// Copies only the pages in which something has changed since the last call (decision 213).
-    ///
-    /// - Parameter id: of the only row that is asked for; nil for all of them.
     @_specialize(where Element == ProcessInstanceRecord)
-    func differingRows(_ id: Element.ID? = nil) -> DifferingRows {
-        let open = OpenRows(since: changes.begins.first ?? .max, committed: committedRows())
-        // No batch that is open has changed what is being saved.
-        let none = OpenRows<Element>(since: .max, committed: [:])
-        guard let id else {
-            return DifferingRows(layout: columns, frozen: frozen?.allPages(none) ?? [], changed: layer.allPages(open))
+    @_specialize(where Element == UserTaskRecord)
+    func differingRows(_ choice: RowChoice) -> DifferingRows<Element> {
+        let formers = committedRows()
+        let all = committedPlaces(choice, formers)
+        func row(_ found: CommittedPlace) -> Element? {
+            switch found.layer {
+            case .frozen: frozen.flatMap { $0.rows[found.place] }
+            case .changed: layer.rows[found.place]
+            case .former: formers[found.place].flatMap { $0 }
+            }
         }
-        return DifferingRows(
-            layout: columns,
-            frozen: frozen?.page(of: id, none) ?? [],
-            changed: layer.page(of: id, open)
-        )
+        var (chosen, passing) = (all.places, nil as Int?)
+        switch choice {
+        case .all, .row: break
+        case .rows(let keys):
+            let wanted = Set(keys)
+            chosen = wanted.isEmpty ? [] : chosen.filter { wanted.contains($0.key) }
+        case .page(let selection):
+            var (ranking, look) = (UnsavedSelection.Ranking(selection), RowLook(columns: columns.count))
+            for (position, found) in all.places.enumerated() {
+                look.begin(selection.wanted)
+                if found.layer == .changed {
+                    layer.withRow(at: found.place) { $0?.fields(&look) }
+                } else if var copy = row(found) {
+                    copy.fields(&look)
+                }
+                ranking.add(look.values, source: position)
+            }
+            (chosen, passing) = (ranking.first().map { all.places[$0.source] }, ranking.count)
+        }
+        return DifferingRows(columns, chosen.compactMap(row), chosen, of: all, passing: passing)
+    }
+
+    /// - Parameter formers: see `committedRows`.
+    @inline(__always)
+    private func committedPlaces(_ choice: RowChoice, _ formers: [Int: Element?]) -> CommittedPlaces {
+        var all = CommittedPlaces()
+        let open = changes.begins.first ?? .max
+        func take(_ place: Int) {
+            let slot = layer.slots[place]
+            let key = Key(slot.id.number)
+            if slot.isStored, frozen?.places[slot.id] == nil { all.hidden.append(key) }
+            let hadRow = slot.notedAt >= open ? formers[place].map { $0 != nil } : nil
+            guard hadRow ?? slot.hasRow else { return }
+            let layer: CommittedPlace.Layer = hadRow == nil ? .changed : .former
+            all.places.append(CommittedPlace(key: key, place: place, layer: layer, isSaved: slot.isStored))
+        }
+        func takeFrozen(_ place: Int, _ frozen: RowLayer<Element>) {
+            let slot = frozen.slots[place]
+            let key = Key(slot.id.number)
+            if slot.isStored { all.hidden.append(key) }
+            // What has changed since then is in the layer over it.
+            guard slot.hasRow, layer.places[slot.id] == nil else { return }
+            all.places.append(CommittedPlace(key: key, place: place, layer: .frozen, isSaved: slot.isStored))
+        }
+        if case .row(let key) = choice {
+            guard let id = Element.ID(rowID: key.rawValue) else { return all }
+            if let frozen, let place = frozen.places[id] { takeFrozen(place, frozen) }
+            if let place = layer.places[id] { take(place) }
+            return all
+        }
+        all.places.reserveCapacity(differingCount)
+        if let frozen {
+            for place in frozen.slots.indices where frozen.slots[place].isUsed { takeFrozen(place, frozen) }
+        }
+        for place in layer.slots.indices where layer.slots[place].isUsed { take(place) }
+        return all
     }
 
     /// By place, rows as they were before open batches changed them; nil where there was none.
@@ -110,6 +253,16 @@ extension SQLiteState {
     /// - Parameter key: of the only row that is asked for; nil for all of them.
     /// - Returns: nil if what is saved can't be completed by them: then it has to be saved first.
     package func unsavedRows(of view: View, key: Key? = nil) -> UnsavedRows? {
+        unsavedRows(of: view) { _ in key.map { .row($0) } ?? .all }
+    }
+
+    /// The same for one search alone. Few rows are copied for it, if they are quickly picked.
+    package func unsavedRows(for selection: UnsavedSelection) -> UnsavedRows? {
+        unsavedRows(of: selection.view) { selection.isQuick(among: $0) ? .page(selection) : .all }
+    }
+
+    /// - Parameter choose: is told how many rows of the view's table differ.
+    private func unsavedRows(of view: View, _ choose: (Int) -> RowChoice) -> UnsavedRows? {
         // What these change shows in rows that do not change themselves.
         guard table(DefinitionRecord.self).differingCount == 0, table(IncidentRecord.self).differingCount == 0
         else { return nil }
@@ -119,20 +272,22 @@ extension SQLiteState {
             guard table.differingCount + instances.differingCount <= Self.mostDifferingRows,
                 !instances.hasMovedInstances
             else { return nil }
-            let found = table.differingRows(key)
+            let choice = choose(table.differingCount)
+            let found = table.differingRows(choice)
             // One row shows nothing but its own instance.
-            let owner = key.flatMap { DifferingTable(found).instance(ofRow: $0) ?? Key(0) }
+            let owners: RowChoice =
+                if case .row = choice { .row(found.owners.first ?? Key(0)) } else { .rows(found.owners) }
             return UnsavedRows(
                 view: view,
                 savedIndex: position.appliedIndex,
                 table: found,
-                instances: instances.differingRows(owner)
+                instances: instances.differingRows(owners)
             )
         }
         switch view {
         case .processInstance:
             guard instances.differingCount <= Self.mostDifferingRows else { return nil }
-            let found = instances.differingRows(key)
+            let found = instances.differingRows(choose(instances.differingCount))
             return UnsavedRows(view: view, savedIndex: position.appliedIndex, table: found, instances: found)
         case .userTask: return rows(UserTaskRecord.self)
         case .incident: return rows(IncidentRecord.self)

@@ -89,7 +89,7 @@ import Testing
         }
 
         func searchUnsaved(_ request: SearchRequest) throws -> SearchPage? {
-            try state.unsavedRows(of: request.view).flatMap { try pool.search(request, over: $0) }
+            try UnsavedSelection(request).flatMap(state.unsavedRows).flatMap { try pool.search(request, over: $0) }
         }
 
         mutating func request() -> SearchRequest {
@@ -170,14 +170,22 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...6) func `searches that share pages with earlier ones see every change`(seed: UInt64) throws {
+    @Test(arguments: 1...6) func `pages that are picked from many rows in memory are those of a saved state`(
+        seed: UInt64
+    ) throws {
         try withFolder { folder in
             // given: two states to which the same happens; one is saved before each search, the other hardly ever
             try withFolder { other in
                 var worlds = [try World(folder, seed: seed), try World(other, seed: seed)]
                 var chance = SplitMix64(seed: ~seed)
-                let requests = (0..<6).map { _ in (worlds[0].request(), worlds[1].request()).0 }
-                for round in 0..<80 {
+                for round in 0..<50 {
+                    let requests = try (0..<3).map { _ in
+                        var request = (worlds[0].request(), worlds[1].request()).0
+                        guard let row = try worlds[1].pool.search(request).rows.last else { return request }
+                        let cursor = request.cursor(of: row)
+                        request.position = chance.pick([request.position, .after(cursor), .before(cursor)])
+                        return request
+                    }
                     let (count, isKept) = (round == 0 ? 400 : chance.next(below: 6), chance.next(below: 4) > 0)
                     let state = worlds[0].state
                     let before = try requests.map { try worlds[1].pool.search($0) }

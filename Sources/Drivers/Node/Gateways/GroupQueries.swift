@@ -20,16 +20,20 @@ struct GroupQueries: Sendable {
     let damages: DamageWatch
 
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
-        if SQLiteState.mayShowUnsaved(request) {
-            let page = try await queryCurrent(request.view, consistency) { try $0.search(request, over: $1) }
+        let selection: UnsavedSelection?
+        do { selection = try UnsavedSelection(request) } catch let error as SearchError { throw error.asQueryError }
+        if let selection {
+            let page = try await queryCurrent(.page(selection), consistency) { try $0.search(request, over: $1) }
             if let page { return page }
         }
         return try await query(consistency) { try $0.search(request) }
     }
 
     func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {
-        let row = try await queryCurrent(view, key: key, consistency) { try $0.row(view, key: key, over: $1) }
-        if let row { return row }
+        if SQLiteState.viewsInMemory.contains(view) {
+            let row = try await queryCurrent(.row(view, key), consistency) { try $0.row(view, key: key, over: $1) }
+            if let row { return row }
+        }
         return try await query(consistency) { try $0.row(view, key: key) }
     }
 
@@ -49,17 +53,16 @@ struct GroupQueries: Sendable {
     ///
     /// - Returns: nil where that does not do.
     private func queryCurrent<Value: Sendable>(
-        _ view: View,
-        key: Key? = nil,
+        _ wanted: GlanceDesk.Wanted,
         _ consistency: ReadConsistency,
         _ body: @escaping @Sendable (ReaderPool, UnsavedRows) throws -> Value?
     ) async throws -> Value? {
-        guard consistency == .linearizable, SQLiteState.viewsInMemory.contains(view) else { return nil }
+        guard consistency == .linearizable else { return nil }
         try checkServes()
         try await passReadBarrier(.current)
         // A save that ends in between makes the rows useless. Asking for another save would do that to other queries.
         for _ in 0..<Self.attemptsInMemory {
-            guard let rows = await runner.glances.ask(view, key: key) else { return nil }
+            guard let rows = await runner.glances.ask(wanted) else { return nil }
             if let value = try await read({ try body($0, rows) }) { return value }
         }
         return nil

@@ -46,8 +46,6 @@ struct RowLayer<Element: Record> {
     private var difference = ContentHash()
     /// The order of the rows in each of the table's indexes.
     var orders: [OrderedPlaces] = []
-    /// Copies that were made for searches, each of `RowPage.places` places; nil where a row has changed since.
-    var pages: [RowPage<Element>?] = []
 
     private static var few: Int { 1_000 }
     private static var placesAhead: Int { 4 }
@@ -95,7 +93,6 @@ struct RowLayer<Element: Record> {
 
     /// Notes what is below a place.
     mutating func setStored(_ row: StoredRow?, at place: Int) {
-        dropPage(at: place)
         storedCount += (row == nil ? 0 : 1) - (slots[place].isStored ? 1 : 0)
         guard let row else {
             slots[place].storedPlace = -1
@@ -120,14 +117,12 @@ struct RowLayer<Element: Record> {
 
     @inline(__always)
     mutating func put(_ row: Element, at place: Int) {
-        dropPage(at: place)
         rows[place] = row
         slots[place].hasRow = true
     }
 
     @inline(__always)
     mutating func clear(_ place: Int) {
-        dropPage(at: place)
         rows[place] = nil
         slots[place].hasRow = false
     }
@@ -135,12 +130,6 @@ struct RowLayer<Element: Record> {
     /// Changes a row where it is, or only looks at it: a record is many texts and lists, and each copy counts them all.
     @inline(__always)
     mutating func withRow(at place: Int, _ body: (inout Element?) -> Void) { body(&rows[place]) }
-
-    @inline(__always)
-    private mutating func dropPage(at place: Int) {
-        let page = place / RowPage<Element>.places
-        if page < pages.count { pages[page] = nil }
-    }
 
     /// Gives all rows away.
     mutating func take() -> RowLayer {
@@ -160,7 +149,6 @@ struct RowLayer<Element: Record> {
 
     @inline(__always)
     mutating func noteChange(_ place: Int) {
-        dropPage(at: place)
         guard slots[place].isCounted else { return }
         slots[place].isCounted = false
         uncounted.append(place)

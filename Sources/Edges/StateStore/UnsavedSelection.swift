@@ -1,0 +1,100 @@
+package import ProcessEngine
+import Records
+
+/// Which of the rows in memory a search can show, and in which order.
+package struct UnsavedSelection: Sendable {
+    package let view: View
+    /// A bit for each column it looks at.
+    let wanted: UInt64
+    private let filter: RecordFilter
+    private let order: SearchOrder
+    private let keyColumn: Int
+    /// The columns it is ordered by, before the key.
+    private let sorting: [Int]
+    /// The page lies among the first so many rows behind `start`.
+    private let depth: Int
+    private let start: SearchEntry?
+    private let comparisonsPerRow: Int
+
+    /// What a group's thread does for one search at most: a few milliseconds, like copying all rows.
+    private static let mostComparisons = 100_000
+    private static let greatestDepth = 256
+
+    /// - Returns: nil if the search needs a save: its view is not in memory, or its filter or its order needs more
+    ///   than the columns of the view's own table.
+    /// - Throws: `SearchError` for a search that makes no sense.
+    package init?(_ request: SearchRequest) throws {
+        guard SQLiteState.viewsInMemory.contains(request.view) else { return nil }
+        self.init(request, try SearchQuery(request))
+    }
+
+    init?(_ request: SearchRequest, _ query: SearchQuery) {
+        guard let columns = SQLiteState.columnsInMemory[request.view],
+            let keyColumn = columns.firstIndex(where: { $0.name == query.table.keyColumn }),
+            let filter = RecordFilter(request.filter, of: request.view, columns: columns)
+        else { return nil }
+        var wanted = filter.wanted | 1 << UInt64(keyColumn)
+        var sorting: [Int] = []
+        for criterion in query.order.sortedCriteria {
+            let field = request.view.fields[criterion.field]
+            guard case .own = field.source, let column = field.ownColumn(in: columns) else { return nil }
+            sorting.append(column)
+            wanted |= 1 << UInt64(column)
+        }
+        (self.view, self.wanted, self.filter) = (request.view, wanted, filter)
+        (self.order, self.keyColumn, self.sorting) = (query.order, keyColumn, sorting)
+        self.depth = min(query.offset, .max - query.limit) + query.limit
+        self.start = query.start
+        self.comparisonsPerRow = request.filter.valueCount + sorting.count
+    }
+
+    /// Whether the group's thread may pick the page from so many rows. Else it copies all, and a reader does it.
+    func isQuick(among rows: Int) -> Bool {
+        self.depth <= Self.greatestDepth && rows * self.comparisonsPerRow <= Self.mostComparisons
+    }
+
+    /// Collects the rows that can be on the page, and counts all that pass the filter.
+    struct Ranking {
+        private let selection: UnsavedSelection
+        private var entries: [SearchEntry] = []
+        /// Nothing behind it can be on the page; nil until enough rows were seen.
+        private var last: SearchEntry?
+        private(set) var count = 0
+
+        init(_ selection: UnsavedSelection) { self.selection = selection }
+
+        /// - Parameter values: of a row, by column.
+        mutating func add(_ values: [IndexValue?], source: Int) {
+            guard case .integer(let key)? = values[self.selection.keyColumn], self.selection.filter.passes(values)
+            else { return }
+            self.count += 1
+            // Most rows of most searches end here.
+            if self.selection.sorting.isEmpty, let last = self.last?.key,
+                self.selection.order.isKeyDescending ? key < last : key > last
+            {
+                return
+            }
+            let entry = SearchEntry(
+                values: self.selection.sorting.map { ViewValue(values[$0]) },
+                key: key,
+                source: source
+            )
+            if let last, !self.selection.order.precedes(entry, last) { return }
+            if let start = self.selection.start, !self.selection.order.precedes(start, entry) { return }
+            self.entries.append(entry)
+            guard self.entries.count / 2 == self.selection.depth else { return }
+            self.entries = self.first()
+            self.last = self.entries.last
+        }
+
+        /// The rows up to the end of the page, in their order.
+        func first() -> [SearchEntry] {
+            let order = self.selection.order
+            let sorted =
+                self.selection.sorting.isEmpty
+                ? self.entries.sorted { order.isKeyDescending ? $0.key > $1.key : $0.key < $1.key }
+                : self.entries.sorted(by: order.precedes)
+            return Array(sorted.prefix(self.selection.depth))
+        }
+    }
+}
