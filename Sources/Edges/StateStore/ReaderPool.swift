@@ -21,6 +21,11 @@ package final class ReaderPool: Sendable {
     private let keepsPartitions: Bool
     private let state: Mutex<State>
     private let free: MonotonicSemaphore
+    /// Searches that found more saved rows than are counted, the last time. Only a hint.
+    private let crowded = Mutex<Set<SQLText>>([])
+
+    private static let mostCrowded = 100
+    private static let longestCrowded = 4_096
 
     /// Opens no file yet.
     /// - Parameters:
@@ -59,16 +64,33 @@ package final class ReaderPool: Sendable {
         }
     }
 
-    /// The same over rows that are in memory alone, as one moment shows both.
+    /// A selection that does not count rows in memory if the saved ones are likely to be too many by themselves.
+    package func sparing(_ selection: UnsavedSelection) -> UnsavedSelection {
+        var selection = selection
+        selection.counts = !self.crowded.withLock { $0.contains(selection.totalQuery) }
+        return selection
+    }
+
+    /// `search` over rows that are in memory alone, as one moment shows both.
     ///
-    /// - Returns: nil if that is not possible: then everything has to be saved first.
+    /// - Returns: nil if these rows do not do: a save came in between, or they were not counted and have to be.
     /// - Throws: as `search`.
     package func search(_ request: SearchRequest, over rows: UnsavedRows) throws -> SearchPage? {
         let query = try SearchQuery(request)
         guard let unsaved = UnsavedSearch(rows, request, query) else { return nil }
         return try self.withReader { reader in
             guard try reader.fits(rows) else { return nil }
-            return try reader.search(query, over: unsaved, countEnd: ContinuousClock.now + self.timeLimit / 4)
+            let page = try reader.search(query, over: unsaved, countEnd: ContinuousClock.now + self.timeLimit / 4)
+            self.note(query.count(), isCrowded: !unsaved.needsCount)
+            return unsaved.lacksCount ? nil : page
+        }
+    }
+
+    private func note(_ totalQuery: SQLText, isCrowded: Bool) {
+        guard totalQuery.byteCount <= Self.longestCrowded else { return }
+        self.crowded.withLock { crowded in
+            if crowded.count >= Self.mostCrowded { crowded = [] }
+            if isCrowded { crowded.insert(totalQuery) } else { crowded.remove(totalQuery) }
         }
     }
 

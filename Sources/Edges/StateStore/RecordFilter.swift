@@ -86,11 +86,8 @@ struct RecordFilter {
         case .any(let conditions): return conditions.contains { passes($0, values) }
         case .isNull(let column, let expected): return (values[column] == nil) == expected
         case .isOneOf(let column, let known, let expected):
-            // States and keys, which most filters ask for.
-            if case .integer(let number)? = values[column] { return known.contains(.integer(number)) == expected }
             guard values[column] != nil else { return !expected }
-            let value = ViewValue(values[column])
-            return known.contains { SearchOrder.compare($0, value) == 0 } == expected
+            return known.contains(ViewValue(values[column])) == expected
         case .compares(let column, let comparison, let other):
             guard values[column] != nil else { return false }
             let order = SearchOrder.compare(ViewValue(values[column]), other)

@@ -16,10 +16,14 @@ final class SearchDatabase {
         let version: Int64?
         /// Each with the limit at which counting would have stopped.
         var counts: [SQLText: (count: Int, limit: Int)] = [:]
+        var keys: [SQLText: Set<Int64>] = [:]
         var endedInstances: [Int64]?
     }
 
     private static let mostKnownCounts = 64
+    private static let mostKnownKeySets = 4
+    /// So few keys are looked up one by one.
+    private static let fewKeys = 100
     /// Longer queries are not worth their memory.
     private static let longestKnownQuery = 4_096
 
@@ -166,6 +170,24 @@ final class SearchDatabase {
         return min(count, limit)
     }
 
+    /// How many of some keys are those of rows of the query. It must have few enough to keep their keys in memory.
+    func total(_ query: SearchQuery, among keys: [Int64]) throws -> Int {
+        let sql = query.keys
+        guard keys.count > Self.fewKeys, sql.byteCount <= Self.longestKnownQuery else {
+            return keys.isEmpty ? 0 : try self.count(query, limit: keys.count, among: keys)
+        }
+        let all =
+            try self.known.keys[sql]
+            ?? self.query(sql.text, sql.values) { statement in
+                var all = Set<Int64>()
+                while try statement.step() { all.insert(statement.int64(0)) }
+                return all
+            }
+        if self.known.keys[sql] == nil, self.known.keys.count >= Self.mostKnownKeySets { self.known.keys = [:] }
+        self.known.keys[sql] = all
+        return keys.count(where: all.contains)
+    }
+
     /// The number of rows of the query whose instance passes `isCounted`, counted no further than `limit`.
     func count(_ query: SearchQuery, limit: Int, isCounted: (Int64) throws -> Bool) throws -> Int {
         let sql = query.instances
@@ -261,7 +283,7 @@ final class Deadline {
 }
 
 extension SQLText {
-    fileprivate var byteCount: Int {
+    var byteCount: Int {
         self.values.reduce(self.text.utf8.count) { sum, value in
             if case .text(let text) = value { sum + text.utf8.count } else { sum + 8 }
         }

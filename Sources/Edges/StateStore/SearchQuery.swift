@@ -135,9 +135,14 @@ struct SearchQuery: Sendable {
     }
 
     /// SQL of the key of the instance of each row, in any order.
-    var instances: SQLText {
+    var instances: SQLText { self.select(self.table.instanceKey(self.aliases)) }
+
+    /// The same of their own keys.
+    var keys: SQLText { self.select("\(self.aliases.own).\(self.table.keyColumn)") }
+
+    private func select(_ column: String) -> SQLText {
         var sql = SQLText()
-        sql.append("SELECT \(self.table.instanceKey(self.aliases))")
+        sql.append("SELECT \(column)")
         self.appendUnordered(to: &sql)
         return sql
     }

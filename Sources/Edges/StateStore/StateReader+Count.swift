@@ -14,6 +14,12 @@ extension StateReader {
         if self.crowded.contains(query, sources) { return Self.countLimit + 1 }
         self.deadline.set(end)
         do {
+            // Under load the newest packs are too many by themselves, and then nothing else needs counting.
+            if let packs = sources.first(where: \.isPacked),
+                try self.withSource(packs, { try self.total(query, $0, packs) }) ?? 0 > Self.countLimit
+            {
+                return Self.countLimit + 1
+            }
             let ended = sources.isEmpty ? [] : try self.endedInstances(sources, unsaved)
             var total = try self.countSaved(query, unsaved)
             for source in sources where total <= Self.countLimit {
@@ -40,12 +46,9 @@ extension StateReader {
         _ limit: Int,
         _ unsaved: UnsavedSearch?
     ) throws -> Int {
-        let all = try database.total(query, limit: Self.countLimit + 1)
+        let all = try self.total(query, database, source)
         // Those that the live state has as well count there, so the total is at least as large.
-        if all > Self.countLimit {
-            if query.table.view == .processInstance { self.crowded.note(query, source) }
-            return limit
-        }
+        if all > Self.countLimit { return limit }
         if all == 0 { return 0 }
         // To look up each instance takes ten times as long.
         guard let ended else {
@@ -57,14 +60,20 @@ extension StateReader {
         return all - ended.count >= limit ? limit : try database.count(query, limit: limit, besides: ended)
     }
 
+    /// All rows of a part of the history, `countLimit` + 1 for more.
+    private func total(_ query: SearchQuery, _ database: SearchDatabase, _ source: Source) throws -> Int {
+        let all = try database.total(query, limit: Self.countLimit + 1)
+        if all > Self.countLimit, query.table.view == .processInstance { self.crowded.note(query, source) }
+        return all
+    }
+
     /// The number of rows that are not in the history.
     private func countSaved(_ query: SearchQuery, _ unsaved: UnsavedSearch?) throws -> Int {
         guard let unsaved else { return try self.live.total(query, limit: Self.countLimit + 1) }
         let hidden = unsaved.hidden
         let total = try self.live.total(query, limit: Self.countLimit + 1 + hidden.count)
         if total - hidden.count > Self.countLimit { return Self.countLimit + 1 }
-        let others = hidden.isEmpty ? 0 : try self.live.count(query, limit: hidden.count, among: hidden)
-        return total - others + unsaved.count
+        return try total - self.live.total(query, among: hidden) + unsaved.count()
     }
 
     /// The instances that may be in the live state and in the history: those that have ended and wait to be removed.

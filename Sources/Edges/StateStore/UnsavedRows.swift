@@ -13,6 +13,15 @@ package struct UnsavedRows: Sendable {
     let instances: DifferingRows<ProcessInstanceRecord>
 }
 
+/// What is known of the rows that pass the filter of a search.
+enum PassingRows {
+    /// All of them were copied.
+    case copied
+    /// Only those up to the end of the page were.
+    case counted(Int)
+    case notCounted
+}
+
 /// The rows of one table that differ from those that were saved last, or those of them that somebody needs.
 protocol DifferingTable: Sendable {
     var layout: [Column] { get }
@@ -20,8 +29,7 @@ protocol DifferingTable: Sendable {
     var hidden: [Key] { get }
     /// By place: whether a row may have been saved before.
     var isSaved: [Bool] { get }
-    /// How many rows passed the filter, if only those up to the end of a page were copied.
-    var passing: Int? { get }
+    var passing: PassingRows { get }
 
     /// Visits every row with the values of some columns.
     ///
@@ -38,11 +46,11 @@ final class DifferingRows<Element: Record>: DifferingTable {
     let layout: [Column]
     /// Of the rows, by place.
     let keys: [Key]
-    /// Of all rows that were looked at, copied or not.
-    let present: [Key]
+    /// All rows that were looked at, copied or not.
+    private let all: [CommittedPlace]
     let hidden: [Key]
     let isSaved: [Bool]
-    let passing: Int?
+    let passing: PassingRows
     /// They never change. But fields can only be visited as if they might, and to copy each row for that takes longer
     /// than the visit.
     private let rows: Mutex<[Element]>
@@ -53,12 +61,15 @@ final class DifferingRows<Element: Record>: DifferingTable {
         _ rows: consuming [Element],
         _ chosen: [CommittedPlace],
         of all: CommittedPlaces,
-        passing: Int?
+        passing: PassingRows
     ) {
         (self.layout, self.hidden, self.passing) = (layout, all.hidden, passing)
-        (self.keys, self.isSaved, self.present) = (chosen.map(\.key), chosen.map(\.isSaved), all.places.map(\.key))
+        (self.keys, self.isSaved, self.all) = (chosen.map(\.key), chosen.map(\.isSaved), all.places)
         self.rows = Mutex(rows)
     }
+
+    /// The keys of all rows that were looked at.
+    var present: [Key] { all.map(\.key) }
 
     /// The instances that the rows belong to, where they are not the rows themselves.
     var owners: [Key] { rows.withLock { $0.compactMap { ($0 as? UserTaskRecord)?.processInstanceKey } } }
@@ -146,7 +157,7 @@ extension RecordTable {
             case .former: formers[found.place].flatMap { $0 }
             }
         }
-        var (chosen, passing) = (all.places, nil as Int?)
+        var (chosen, passing) = (all.places, PassingRows.copied)
         switch choice {
         case .all, .row: break
         case .rows(let keys):
@@ -154,7 +165,7 @@ extension RecordTable {
             chosen = wanted.isEmpty ? [] : chosen.filter { wanted.contains($0.key) }
         case .page(let selection):
             var (ranking, look) = (UnsavedSelection.Ranking(selection), RowLook(columns: columns.count))
-            for (position, found) in all.places.enumerated() {
+            for (position, found) in all.places.enumerated() where ranking.needs(found.key) {
                 look.begin(selection.wanted)
                 if found.layer == .changed {
                     layer.withRow(at: found.place) { $0?.fields(&look) }
@@ -163,7 +174,8 @@ extension RecordTable {
                 }
                 ranking.add(look.values, source: position)
             }
-            (chosen, passing) = (ranking.first().map { all.places[$0.source] }, ranking.count)
+            chosen = ranking.first().map { all.places[$0.source] }
+            passing = selection.counts ? .counted(ranking.count) : .notCounted
         }
         return DifferingRows(columns, chosen.compactMap(row), chosen, of: all, passing: passing)
     }

@@ -8,8 +8,10 @@ final class UnsavedSearch {
     private let order: SearchOrder
     /// The rows up to the end of the page, in their order. Their source is the complement of their place.
     private let found: [SearchEntry]
-    /// How many pass the filter.
-    let count: Int
+    /// How many pass the filter; nil if they were not counted.
+    private let passing: Int?
+    /// Whether the search has asked for that.
+    private(set) var needsCount = false
     /// Made when the first saved row, or the first of the history, gets as far as that.
     private lazy var hiddenSet = Set(self.rows.table.hidden)
     private lazy var instanceSet = Set(self.rows.instances.present)
@@ -28,7 +30,12 @@ final class UnsavedSearch {
         var ranking = UnsavedSelection.Ranking(selection)
         rows.table.visit(selection.wanted) { ranking.add($1, source: ~$0) }
         self.found = ranking.first()
-        self.count = rows.table.passing ?? ranking.count
+        self.passing =
+            switch rows.table.passing {
+            case .copied: ranking.count
+            case .counted(let count): count
+            case .notCounted: nil
+            }
         self.columns = rows.view.fields.map { field in
             switch field.source {
             case .own: rows.table.position(of: field.name)
@@ -40,6 +47,15 @@ final class UnsavedSearch {
         self.instanceColumn = rows.view == .processInstance ? nil : rows.table.position(of: "processInstanceKey")
         let definitionsTable: any DifferingTable = self.instanceColumn == nil ? rows.table : rows.instances
         self.definitionColumn = definitionsTable.position(of: "processDefinitionKey")
+    }
+
+    /// Whether the search has asked for a number that is not known: its total is wrong then.
+    var lacksCount: Bool { self.needsCount && self.passing == nil }
+
+    /// How many pass the filter.
+    func count() -> Int {
+        self.needsCount = true
+        return self.passing ?? 0
     }
 
     /// Saved rows that do not count.

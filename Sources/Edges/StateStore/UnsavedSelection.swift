@@ -1,3 +1,4 @@
+import Identifiers
 package import ProcessEngine
 import Records
 
@@ -6,6 +7,10 @@ package struct UnsavedSelection: Sendable {
     package let view: View
     /// A bit for each column it looks at.
     let wanted: UInt64
+    /// Whether the rows that pass the filter are counted. If not, most need no look.
+    var counts = true
+    /// The same for searches that have the same total.
+    let totalQuery: SQLText
     private let filter: RecordFilter
     private let order: SearchOrder
     private let keyColumn: Int
@@ -45,6 +50,7 @@ package struct UnsavedSelection: Sendable {
         (self.order, self.keyColumn, self.sorting) = (query.order, keyColumn, sorting)
         self.depth = min(query.offset, .max - query.limit) + query.limit
         self.start = query.start
+        self.totalQuery = query.count()
         self.comparisonsPerRow = request.filter.valueCount + sorting.count
     }
 
@@ -63,17 +69,21 @@ package struct UnsavedSelection: Sendable {
 
         init(_ selection: UnsavedSelection) { self.selection = selection }
 
+        /// Whether `add` has any use for the row with a key.
+        func needs(_ key: Key) -> Bool { self.selection.counts || !self.isBehindPage(key.rawValue) }
+
+        /// As far as the key alone tells. Most rows of most searches are.
+        private func isBehindPage(_ key: Int64) -> Bool {
+            guard self.selection.sorting.isEmpty, let last = self.last?.key else { return false }
+            return self.selection.order.isKeyDescending ? key < last : key > last
+        }
+
         /// - Parameter values: of a row, by column.
         mutating func add(_ values: [IndexValue?], source: Int) {
             guard case .integer(let key)? = values[self.selection.keyColumn], self.selection.filter.passes(values)
             else { return }
             self.count += 1
-            // Most rows of most searches end here.
-            if self.selection.sorting.isEmpty, let last = self.last?.key,
-                self.selection.order.isKeyDescending ? key < last : key > last
-            {
-                return
-            }
+            if self.isBehindPage(key) { return }
             let entry = SearchEntry(
                 values: self.selection.sorting.map { ViewValue(values[$0]) },
                 key: key,

@@ -89,7 +89,8 @@ import Testing
         }
 
         func searchUnsaved(_ request: SearchRequest) throws -> SearchPage? {
-            try UnsavedSelection(request).flatMap(state.unsavedRows).flatMap { try pool.search(request, over: $0) }
+            try UnsavedSelection(request).map(pool.sparing).flatMap(state.unsavedRows)
+                .flatMap { try pool.search(request, over: $0) }
         }
 
         mutating func request() -> SearchRequest {
@@ -210,6 +211,45 @@ import Testing
                     try #require(try requests.map(worlds[0].searchUnsaved) == after, "round \(round)")
                 }
             }
+        }
+    }
+
+    @Test func `rows in memory are counted only while the saved ones are not too many`() throws {
+        try withFolder { folder in
+            // given: one active instance more than are counted is saved, and a search has found that out
+            var world = try World(folder, seed: 1)
+            let (state, saved) = (world.state, Int64(StateReader.countLimit + 1))
+            try state.begin()
+            for key in 0..<saved { try state.insert(Sample.instance(100 + key)) }
+            try world.save()
+            let filter = SearchFilter.compare(
+                field: View.processInstance.position("state"),
+                .equal,
+                values: [.text("ACTIVE")]
+            )
+            let request = SearchRequest(
+                view: .processInstance,
+                filter: filter,
+                sort: [SearchSort(field: 0, isDescending: true)],
+                limit: 2
+            )
+            _ = try world.searchUnsaved(request)
+            try state.begin()
+            for key in 0..<20 { try state.insert(Sample.instance(100 + saved + Int64(key * 7 % 20))) }
+            state.keep()
+            let crowded = try #require(try world.searchUnsaved(request))
+
+            // when: many of the saved ones end
+            try state.begin()
+            for key in 0..<Int64(200) { try state.endProcessInstance(Sample.key(100 + key), state: .completed, at: 9) }
+            state.keep()
+            let pages = try [world.searchUnsaved(request), world.searchUnsaved(request)]
+
+            // then: the first attempt is given up, and the second is exact
+            try world.save()
+            let exact = try world.pool.search(request)
+            #expect(crowded.hasMoreTotalItems && crowded.rows == exact.rows)
+            #expect(pages == [nil, exact] && exact.totalItems == Int(saved) - 180)
         }
     }
 

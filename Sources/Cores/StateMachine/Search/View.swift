@@ -200,8 +200,25 @@ package enum ViewValue: Hashable, Sendable {
     case null
     /// Keys, integers, booleans (0, 1) and dates (milliseconds since 1970).
     case integer(Int64)
-    /// Strings, enumeration words, JSON texts.
+    /// Strings, enumeration words, JSON texts. They are equal only if their bytes are, as in the database.
     case text(String)
+
+    package static func == (left: ViewValue, right: ViewValue) -> Bool {
+        switch (left, right) {
+        case (.null, .null): true
+        case (.integer(let left), .integer(let right)): left == right
+        case (.text(let left), .text(let right)): left.hasSameBytes(as: right)
+        case (.null, _), (.integer, _), (.text, _): false
+        }
+    }
+
+    package func hash(into hasher: inout Hasher) {
+        switch self {
+        case .null: break
+        case .integer(let number): hasher.combine(number)
+        case .text(let text): text.hashBytes(into: &hasher)
+        }
+    }
 }
 
 /// One row; values in the order of the view's fields.

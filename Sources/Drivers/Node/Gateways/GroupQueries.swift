@@ -23,7 +23,9 @@ struct GroupQueries: Sendable {
         let selection: UnsavedSelection?
         do { selection = try UnsavedSelection(request) } catch let error as SearchError { throw error.asQueryError }
         if let selection {
-            let page = try await queryCurrent(.page(selection), consistency) { try $0.search(request, over: $1) }
+            let page = try await queryCurrent({ .page(readers.sparing(selection)) }, consistency) {
+                try $0.search(request, over: $1)
+            }
             if let page { return page }
         }
         return try await query(consistency) { try $0.search(request) }
@@ -31,7 +33,7 @@ struct GroupQueries: Sendable {
 
     func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {
         if SQLiteState.viewsInMemory.contains(view) {
-            let row = try await queryCurrent(.row(view, key), consistency) { try $0.row(view, key: key, over: $1) }
+            let row = try await queryCurrent({ .row(view, key) }, consistency) { try $0.row(view, key: key, over: $1) }
             if let row { return row }
         }
         return try await query(consistency) { try $0.row(view, key: key) }
@@ -53,7 +55,7 @@ struct GroupQueries: Sendable {
     ///
     /// - Returns: nil where that does not do.
     private func queryCurrent<Value: Sendable>(
-        _ wanted: GlanceDesk.Wanted,
+        _ wanted: () -> GlanceDesk.Wanted,
         _ consistency: ReadConsistency,
         _ body: @escaping @Sendable (ReaderPool, UnsavedRows) throws -> Value?
     ) async throws -> Value? {
@@ -62,7 +64,7 @@ struct GroupQueries: Sendable {
         try await passReadBarrier(.current)
         // A save that ends in between makes the rows useless. Asking for another save would do that to other queries.
         for _ in 0..<Self.attemptsInMemory {
-            guard let rows = await runner.glances.ask(wanted) else { return nil }
+            guard let rows = await runner.glances.ask(wanted()) else { return nil }
             if let value = try await read({ try body($0, rows) }) { return value }
         }
         return nil
