@@ -22,9 +22,9 @@ final class GlanceDesk: Sendable {
 
     /// Milliseconds that somebody waits for a thread that a disk may hold up.
     private static let patience: Int64 = 2_000
-    /// For so many searches of a turn the page is picked. Further ones share a copy of all rows, which takes the thread
-    /// about as long as picking twice.
-    private static let pagesPerTurn = 4
+    /// For so many searches at a time the page is picked. Further ones share a copy of all rows, which takes the
+    /// thread as long as several picks.
+    private static let pagesPerStep = 8
 
     init(mailbox: GroupMailbox, clock: NodeClock) {
         self.mailbox = mailbox
@@ -58,7 +58,7 @@ final class GlanceDesk: Sendable {
             let found: UnsavedRows?
             switch glance.wanted {
             case .row(let view, let key): found = state?.unsavedRows(of: view, key: key)
-            case .page(let selection) where pages < Self.pagesPerTurn:
+            case .page(let selection) where pages < Self.pagesPerStep:
                 pages += 1
                 found = state?.unsavedRows(for: selection)
             case .page(let selection):

@@ -195,9 +195,10 @@ final class GroupLoop: @unchecked Sendable {
     }
 
     private func endStep() -> Progress {
+        // Under load a turn lasts until the next tick.
+        runner.glances.answer(from: replica.damage == nil ? files.state : nil)
         guard !finishStep(), let ended = turn.take() else { return .goesOn }
         if let step = ended.step { leavingSteps.append((step, replica.archivedInAll)) }
-        runner.glances.answer(from: replica.damage == nil ? files.state : nil)
         let givenBefore = given
         giveEnded()
         pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)

@@ -177,7 +177,10 @@ extension RecordTable {
             chosen = ranking.first().map { all.places[$0.source] }
             passing = selection.counts ? .counted(ranking.count) : .notCounted
         }
-        return DifferingRows(columns, chosen.compactMap(row), chosen, of: all, passing: passing)
+        var rows: [Element] = []
+        rows.reserveCapacity(chosen.count)
+        for found in chosen { if let row = row(found) { rows.append(row) } }
+        return DifferingRows(columns, exchange(&rows, with: []), chosen, of: all, passing: passing)
     }
 
     /// - Parameter formers: see `committedRows`.
