@@ -17,14 +17,16 @@ final class GlanceDesk: Sendable {
     }
 
     private let glances = Mutex<(open: [Glance], isClosed: Bool)>(([], false))
+    /// In the present turn.
+    private let picks = Atomic(0)
     private let mailbox: GroupMailbox
     private let clock: NodeClock
 
     /// Milliseconds that somebody waits for a thread that a disk may hold up.
     private static let patience: Int64 = 2_000
-    /// For so many searches at a time the page is picked. Further ones share a copy of all rows, which takes the
-    /// thread as long as several picks.
-    private static let pagesPerStep = 8
+    /// For so many searches of a turn the page is picked. Further ones share a copy of all rows at its end, so that no
+    /// number of searches keeps the thread from its commands.
+    private static let picksPerTurn = 8
 
     init(mailbox: GroupMailbox, clock: NodeClock) {
         self.mailbox = mailbox
@@ -43,30 +45,33 @@ final class GlanceDesk: Sendable {
         }
     }
 
-    /// Called by the group's thread.
+    /// Called by the group's thread after each step: under load a turn lasts until the next tick.
     ///
     /// - Parameter state: nil if nothing of it may be shown.
-    func answer(from state: SQLiteState?) {
-        let glances = glances.withLock { glances in
-            defer { glances.open = [] }
-            return glances.open
-        }
-        guard !glances.isEmpty else { return }
-        var known: [View: UnsavedRows?] = [:]
-        var pages = 0
-        for glance in glances {
-            let found: UnsavedRows?
+    func answer(from state: SQLiteState?, endsTurn: Bool) {
+        let open = glances.withLock { exchange(&$0.open, with: []) }
+        var waiting: [Glance] = []
+        var shared: [View: UnsavedRows?] = [:]
+        for glance in open {
             switch glance.wanted {
-            case .row(let view, let key): found = state?.unsavedRows(of: view, key: key)
-            case .page(let selection) where pages < Self.pagesPerStep:
-                pages += 1
-                found = state?.unsavedRows(for: selection)
-            case .page(let selection):
-                found = known[selection.view] ?? state?.unsavedRows(of: selection.view)
-                known.updateValue(found, forKey: selection.view)
+            case .row(let view, let key): glance.waiter.resume(returning: state?.unsavedRows(of: view, key: key))
+            case .page(let selection) where picks.load(ordering: .relaxed) < Self.picksPerTurn:
+                picks.add(1, ordering: .relaxed)
+                glance.waiter.resume(returning: state?.unsavedRows(for: selection))
+            case .page(let selection) where endsTurn:
+                let rows = shared[selection.view] ?? state?.unsavedRows(of: selection.view)
+                shared.updateValue(rows, forKey: selection.view)
+                glance.waiter.resume(returning: rows)
+            case .page: waiting.append(glance)
             }
-            glance.waiter.resume(returning: found)
         }
+        if endsTurn { picks.store(0, ordering: .relaxed) }
+        guard !waiting.isEmpty else { return }
+        let isClosed = glances.withLock { glances in
+            if !glances.isClosed { glances.open.insert(contentsOf: waiting, at: 0) }
+            return glances.isClosed
+        }
+        if isClosed { for glance in waiting { glance.waiter.resume(returning: nil) } }
     }
 
     /// Lets those go who have waited for too long.

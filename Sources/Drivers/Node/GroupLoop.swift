@@ -195,9 +195,9 @@ final class GroupLoop: @unchecked Sendable {
     }
 
     private func endStep() -> Progress {
-        // Under load a turn lasts until the next tick.
-        runner.glances.answer(from: replica.damage == nil ? files.state : nil)
-        guard !finishStep(), let ended = turn.take() else { return .goesOn }
+        let goesOn = finishStep()
+        runner.glances.answer(from: replica.damage == nil ? files.state : nil, endsTurn: !goesOn)
+        guard !goesOn, let ended = turn.take() else { return .goesOn }
         if let step = ended.step { leavingSteps.append((step, replica.archivedInAll)) }
         let givenBefore = given
         giveEnded()
