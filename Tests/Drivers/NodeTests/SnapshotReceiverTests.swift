@@ -325,7 +325,9 @@ private let both: [String: [UInt8]] = [
         )
 
         #expect(await receiving.next() != nil)
-        #expect(senders.asked.filter { $0.node == 3 }.map(\.offset) == [0, 3_000, 0])
+        // Files are fetched together: only the requests for one of them have an order.
+        let offsets = Dictionary(grouping: senders.asked.filter { $0.node == 3 }, by: \.file)
+        #expect(offsets.mapValues { $0.map(\.offset) } == ["state.db": [0], "history-0.db": [3_000, 0]])
         #expect(FileManager.default.contents(atPath: "\(receiving.folder)/history-0.db") == Data(history.contents))
     }
 
