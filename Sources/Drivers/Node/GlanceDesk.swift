@@ -13,7 +13,7 @@ final class GlanceDesk: Sendable {
     private struct Glance {
         let wanted: Wanted
         let deadline: WallTime
-        let waiter: CheckedContinuation<UnsavedRows?, Never>
+        let answer: @Sendable (UnsavedRows?) -> Void
     }
 
     private let glances = Mutex<(open: [Glance], isClosed: Bool)>(([], false))
@@ -24,9 +24,9 @@ final class GlanceDesk: Sendable {
 
     /// Milliseconds that somebody waits for a thread that a disk may hold up.
     private static let patience: Int64 = 2_000
-    /// For so many searches of a turn the page is picked. Further ones share a copy of all rows at its end, so that no
-    /// number of searches keeps the thread from its commands.
-    private static let picksPerTurn = 8
+    /// For so many searches of a turn the page is picked. Further ones, and those whose page takes long to pick, share
+    /// a copy of all rows at its end, so that no number of searches keeps the thread from its commands.
+    static let picksPerTurn = 8
 
     init(mailbox: GroupMailbox, clock: NodeClock) {
         self.mailbox = mailbox
@@ -35,14 +35,17 @@ final class GlanceDesk: Sendable {
 
     /// - Returns: nil if everything has to be saved first.
     func ask(_ wanted: Wanted) async -> UnsavedRows? {
-        await withCheckedContinuation { waiter in
-            let glance = Glance(wanted: wanted, deadline: clock.now + Self.patience, waiter: waiter)
-            let isClosed = glances.withLock { glances in
-                if !glances.isClosed { glances.open.append(glance) }
-                return glances.isClosed
-            }
-            if isClosed { waiter.resume(returning: nil) } else { mailbox.wake() }
+        await withCheckedContinuation { waiter in ask(wanted) { waiter.resume(returning: $0) } }
+    }
+
+    /// - Parameter answer: called once, on any thread.
+    func ask(_ wanted: Wanted, answer: @escaping @Sendable (UnsavedRows?) -> Void) {
+        let glance = Glance(wanted: wanted, deadline: clock.now + Self.patience, answer: answer)
+        let isClosed = glances.withLock { glances in
+            if !glances.isClosed { glances.open.append(glance) }
+            return glances.isClosed
         }
+        if isClosed { answer(nil) } else { mailbox.wake() }
     }
 
     /// Called by the group's thread after each step: under load a turn lasts until the next tick.
@@ -54,14 +57,14 @@ final class GlanceDesk: Sendable {
         var shared: [View: UnsavedRows?] = [:]
         for glance in open {
             switch glance.wanted {
-            case .row(let view, let key): glance.waiter.resume(returning: state?.unsavedRows(of: view, key: key))
-            case .page(let selection) where picks.load(ordering: .relaxed) < Self.picksPerTurn:
+            case .row(let view, let key): glance.answer(state?.unsavedRows(of: view, key: key))
+            case .page(let selection) where mayPick(selection, from: state):
                 picks.add(1, ordering: .relaxed)
-                glance.waiter.resume(returning: state?.unsavedRows(for: selection))
+                glance.answer(state?.unsavedRows(for: selection))
             case .page(let selection) where endsTurn:
                 let rows = shared[selection.view] ?? state?.unsavedRows(of: selection.view)
                 shared.updateValue(rows, forKey: selection.view)
-                glance.waiter.resume(returning: rows)
+                glance.answer(rows)
             case .page: waiting.append(glance)
             }
         }
@@ -71,7 +74,11 @@ final class GlanceDesk: Sendable {
             if !glances.isClosed { glances.open.insert(contentsOf: waiting, at: 0) }
             return glances.isClosed
         }
-        if isClosed { for glance in waiting { glance.waiter.resume(returning: nil) } }
+        if isClosed { for glance in waiting { glance.answer(nil) } }
+    }
+
+    private func mayPick(_ selection: UnsavedSelection, from state: SQLiteState?) -> Bool {
+        picks.load(ordering: .relaxed) < Self.picksPerTurn && state?.picksQuickly(selection) ?? true
     }
 
     /// Lets those go who have waited for too long.
@@ -82,7 +89,7 @@ final class GlanceDesk: Sendable {
             defer { glances.open.removeAll { $0.deadline <= now } }
             return glances.open.filter { $0.deadline <= now }
         }
-        for glance in late { glance.waiter.resume(returning: nil) }
+        for glance in late { glance.answer(nil) }
     }
 
     /// Nobody answers any more.
@@ -91,6 +98,6 @@ final class GlanceDesk: Sendable {
             defer { glances = ([], true) }
             return glances.open
         }
-        for glance in left { glance.waiter.resume(returning: nil) }
+        for glance in left { glance.answer(nil) }
     }
 }

@@ -75,13 +75,12 @@ package final class ReaderPool: Sendable {
     ///
     /// - Returns: nil if these rows do not do: a save came in between, or they were not counted and have to be.
     /// - Throws: as `search`.
-    package func search(_ request: SearchRequest, over rows: UnsavedRows) throws -> SearchPage? {
-        let query = try SearchQuery(request)
-        guard let unsaved = UnsavedSearch(rows, request, query) else { return nil }
+    package func search(_ selection: UnsavedSelection, over rows: UnsavedRows) throws -> SearchPage? {
+        let (query, unsaved) = (selection.query, UnsavedSearch(rows, selection))
         return try self.withReader { reader in
             guard try reader.fits(rows) else { return nil }
             let page = try reader.search(query, over: unsaved, countEnd: ContinuousClock.now + self.timeLimit / 4)
-            self.note(query.count(), isCrowded: !unsaved.needsCount)
+            self.note(selection.totalQuery, isCrowded: !unsaved.needsCount)
             return unsaved.lacksCount ? nil : page
         }
     }
@@ -99,8 +98,8 @@ package final class ReaderPool: Sendable {
     /// - Returns: nil if everything has to be saved first; within, nil if there is no such row.
     /// - Throws: as `search`.
     package func row(_ view: View, key: Key, over rows: UnsavedRows) throws -> ViewRow?? {
-        let request = SearchRequest(view: view)
-        guard let unsaved = UnsavedSearch(rows, request, try SearchQuery(request)) else { return nil }
+        guard let selection = try UnsavedSelection(SearchRequest(view: view)) else { return nil }
+        let unsaved = UnsavedSearch(rows, selection)
         return try self.withReader { reader in
             guard try reader.fits(rows) else { return nil }
             return .some(try reader.row(view, key, over: unsaved))

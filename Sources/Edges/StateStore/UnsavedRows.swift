@@ -268,16 +268,25 @@ extension SQLiteState {
     /// - Parameter key: of the only row that is asked for; nil for all of them.
     /// - Returns: nil if what is saved can't be completed by them: then it has to be saved first.
     package func unsavedRows(of view: View, key: Key? = nil) -> UnsavedRows? {
-        unsavedRows(of: view) { _ in key.map { .row($0) } ?? .all }
+        unsavedRows(of: view, key.map { .row($0) } ?? .all)
     }
 
-    /// The same for one search alone. Few rows are copied for it, if they are quickly picked.
+    /// The same for one search alone: only the rows up to the end of its page are copied. Ask `picksQuickly` first.
     package func unsavedRows(for selection: UnsavedSelection) -> UnsavedRows? {
-        unsavedRows(of: selection.view) { selection.isQuick(among: $0) ? .page(selection) : .all }
+        unsavedRows(of: selection.view, .page(selection))
     }
 
-    /// - Parameter choose: is told how many rows of the view's table differ.
-    private func unsavedRows(of view: View, _ choose: (Int) -> RowChoice) -> UnsavedRows? {
+    /// Whether picking the page of a search takes a few milliseconds at most.
+    package func picksQuickly(_ selection: UnsavedSelection) -> Bool {
+        switch selection.view {
+        case .processInstance: selection.isQuick(among: table(ProcessInstanceRecord.self).differingCount)
+        case .userTask: selection.isQuick(among: table(UserTaskRecord.self).differingCount)
+        // Incidents and definitions that differ are saved, not picked.
+        default: true
+        }
+    }
+
+    private func unsavedRows(of view: View, _ choice: RowChoice) -> UnsavedRows? {
         // What these change shows in rows that do not change themselves.
         guard table(DefinitionRecord.self).differingCount == 0, table(IncidentRecord.self).differingCount == 0
         else { return nil }
@@ -287,7 +296,6 @@ extension SQLiteState {
             guard table.differingCount + instances.differingCount <= Self.mostDifferingRows,
                 !instances.hasMovedInstances
             else { return nil }
-            let choice = choose(table.differingCount)
             let found = table.differingRows(choice)
             // One row shows nothing but its own instance.
             let owners: RowChoice =
@@ -302,7 +310,7 @@ extension SQLiteState {
         switch view {
         case .processInstance:
             guard instances.differingCount <= Self.mostDifferingRows else { return nil }
-            let found = instances.differingRows(choose(instances.differingCount))
+            let found = instances.differingRows(choice)
             return UnsavedRows(view: view, savedIndex: position.appliedIndex, table: found, instances: found)
         case .userTask: return rows(UserTaskRecord.self)
         case .incident: return rows(IncidentRecord.self)

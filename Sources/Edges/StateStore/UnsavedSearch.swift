@@ -22,11 +22,9 @@ final class UnsavedSearch {
     /// For definitions that were shown lately: what each field of the view takes from them.
     private var definitions: [ViewValue: [ViewValue]] = [:]
 
-    /// - Returns: nil if the filter or the order needs more than the columns of the view's own table.
-    init?(_ rows: UnsavedRows, _ request: SearchRequest, _ query: SearchQuery) {
-        guard let selection = UnsavedSelection(request, query) else { return nil }
+    init(_ rows: UnsavedRows, _ selection: UnsavedSelection) {
         self.rows = rows
-        self.order = query.order
+        self.order = selection.query.order
         var ranking = UnsavedSelection.Ranking(selection)
         rows.table.visit(selection.wanted) { ranking.add($1, source: ~$0) }
         self.found = ranking.first()

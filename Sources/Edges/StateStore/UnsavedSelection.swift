@@ -9,17 +9,18 @@ package struct UnsavedSelection: Sendable {
     let wanted: UInt64
     /// Whether the rows that pass the filter are counted. If not, most need no look.
     var counts = true
+    let query: SearchQuery
     /// The same for searches that have the same total.
     let totalQuery: SQLText
     private let filter: RecordFilter
-    private let order: SearchOrder
     private let keyColumn: Int
     /// The columns it is ordered by, before the key.
     private let sorting: [Int]
     /// The page lies among the first so many rows behind `start`.
     private let depth: Int
-    private let start: SearchEntry?
     private let comparisonsPerRow: Int
+
+    private var order: SearchOrder { self.query.order }
 
     /// What a group's thread does for one search at most: a few milliseconds, like copying all rows.
     private static let mostComparisons = 100_000
@@ -30,10 +31,7 @@ package struct UnsavedSelection: Sendable {
     /// - Throws: `SearchError` for a search that makes no sense.
     package init?(_ request: SearchRequest) throws {
         guard SQLiteState.viewsInMemory.contains(request.view) else { return nil }
-        self.init(request, try SearchQuery(request))
-    }
-
-    init?(_ request: SearchRequest, _ query: SearchQuery) {
+        let query = try SearchQuery(request)
         guard let columns = SQLiteState.columnsInMemory[request.view],
             let keyColumn = columns.firstIndex(where: { $0.name == query.table.keyColumn }),
             let filter = RecordFilter(request.filter, of: request.view, columns: columns)
@@ -47,14 +45,13 @@ package struct UnsavedSelection: Sendable {
             wanted |= 1 << UInt64(column)
         }
         (self.view, self.wanted, self.filter) = (request.view, wanted, filter)
-        (self.order, self.keyColumn, self.sorting) = (query.order, keyColumn, sorting)
+        (self.query, self.keyColumn, self.sorting) = (query, keyColumn, sorting)
         self.depth = min(query.offset, .max - query.limit) + query.limit
-        self.start = query.start
         self.totalQuery = query.count()
         self.comparisonsPerRow = request.filter.valueCount + sorting.count
     }
 
-    /// Whether the group's thread may pick the page from so many rows. Else it copies all, and a reader does it.
+    /// Whether the group's thread may pick the page from so many rows. If not, a reader picks it from a copy of all.
     func isQuick(among rows: Int) -> Bool {
         self.depth <= Self.greatestDepth && rows * self.comparisonsPerRow <= Self.mostComparisons
     }
@@ -90,7 +87,7 @@ package struct UnsavedSelection: Sendable {
                 source: source
             )
             if let last, !self.selection.order.precedes(entry, last) { return }
-            if let start = self.selection.start, !self.selection.order.precedes(start, entry) { return }
+            if let start = self.selection.query.start, !self.selection.order.precedes(start, entry) { return }
             self.entries.append(entry)
             guard self.entries.count / 2 == self.selection.depth else { return }
             self.entries = self.first()

@@ -19,6 +19,8 @@ import Testing
         var index: UInt64 = 1
         var active: [Int64] = []
         var tasks: [Int64] = []
+        /// Off where two worlds must stay alike, although only one of them moves instances to its history.
+        var changesEndedTasks = true
 
         init(_ folder: String, seed: UInt64) throws {
             state = try SQLiteState(folder: folder)
@@ -64,7 +66,7 @@ import Testing
                 for task in tasks
                 where try state.rows(UserTaskRecord.self).get(Sample.key(task))?.processInstanceKey == Sample.key(key) {
                     _ = try state.rows(UserTaskRecord.self).update(Sample.key(task)) { $0.state = .canceled }
-                    tasks.removeAll { $0 == task }
+                    if !changesEndedTasks { tasks.removeAll { $0 == task } }
                 }
                 try state.endProcessInstance(Sample.key(key), state: .completed, at: GroupTime(counter))
             }
@@ -89,8 +91,12 @@ import Testing
         }
 
         func searchUnsaved(_ request: SearchRequest) throws -> SearchPage? {
-            try UnsavedSelection(request).map(pool.sparing).flatMap(state.unsavedRows)
-                .flatMap { try pool.search(request, over: $0) }
+            try search(request, over: UnsavedSelection(request).map(pool.sparing).flatMap(state.unsavedRows))
+        }
+
+        func search(_ request: SearchRequest, over rows: UnsavedRows?) throws -> SearchPage? {
+            guard let rows, let selection = try UnsavedSelection(request) else { return nil }
+            return try pool.search(selection, over: rows)
         }
 
         mutating func request() -> SearchRequest {
@@ -157,7 +163,7 @@ import Testing
 
                 // when
                 let rows = state.unsavedRows(of: request.view)
-                let page = try rows.flatMap { try world.pool.search(request, over: $0) }
+                let page = try world.search(request, over: rows)
                 try state.rollback()
                 (world.active, world.tasks) = (active, tasks)
                 if world.random.next(below: 2) == 0 || page != nil { try world.save() }
@@ -178,6 +184,7 @@ import Testing
             // given: two states to which the same happens; one is saved before each search, the other hardly ever
             try withFolder { other in
                 var worlds = [try World(folder, seed: seed), try World(other, seed: seed)]
+                for place in worlds.indices { worlds[place].changesEndedTasks = false }
                 var chance = SplitMix64(seed: ~seed)
                 for round in 0..<50 {
                     let requests = try (0..<3).map { _ in
@@ -253,6 +260,32 @@ import Testing
         }
     }
 
+    @Test(arguments: [View.processInstance, .userTask])
+    func `a long filter is quick to pick with only while few rows are in memory`(view: View) throws {
+        try withFolder { folder in
+            // given
+            let state = try World(folder, seed: 1).state
+            let filter = SearchFilter.compare(field: 0, .in, values: (1...200).map { .integer($0) })
+            let long = try #require(try UnsavedSelection(SearchRequest(view: view, filter: filter)))
+            let short = try #require(try UnsavedSelection(SearchRequest(view: view)))
+            #expect(state.picksQuickly(long))
+
+            // when
+            try state.begin()
+            for key in Int64(100)..<700 {
+                if view == .userTask {
+                    try state.insert(Sample.userTask(key, instance: 50))
+                } else {
+                    try state.insert(Sample.instance(key))
+                }
+            }
+            state.keep()
+
+            // then
+            #expect(!state.picksQuickly(long) && state.picksQuickly(short))
+        }
+    }
+
     @Test func `a get shows a committed row without a save, and none of an open batch`() throws {
         try withFolder { folder in
             // given: a saved instance that has ended since, a new one, and one of an open batch
@@ -305,7 +338,7 @@ import Testing
             _ = try world.archiver.add([ended], now: 0)
 
             // then
-            let page = try #require(try world.pool.search(SearchRequest(view: .processInstance), over: rows))
+            let page = try #require(try world.search(SearchRequest(view: .processInstance), over: rows))
             #expect(page.rows.count == 1 && page.totalItems == 1)
         }
     }

@@ -20,11 +20,9 @@ struct GroupQueries: Sendable {
     let damages: DamageWatch
 
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
-        let selection: UnsavedSelection?
-        do { selection = try UnsavedSelection(request) } catch let error as SearchError { throw error.asQueryError }
-        if let selection {
-            let page = try await queryCurrent({ .page(readers.sparing(selection)) }, consistency) {
-                try $0.search(request, over: $1)
+        if consistency == .linearizable, let selection = try Self.selection(request) {
+            let page = try await queryCurrent({ .page(readers.sparing(selection)) }) {
+                try $0.search(selection, over: $1)
             }
             if let page { return page }
         }
@@ -32,8 +30,8 @@ struct GroupQueries: Sendable {
     }
 
     func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {
-        if SQLiteState.viewsInMemory.contains(view) {
-            let row = try await queryCurrent({ .row(view, key) }, consistency) { try $0.row(view, key: key, over: $1) }
+        if consistency == .linearizable, SQLiteState.viewsInMemory.contains(view) {
+            let row = try await queryCurrent({ .row(view, key) }) { try $0.row(view, key: key, over: $1) }
             if let row { return row }
         }
         return try await query(consistency) { try $0.row(view, key: key) }
@@ -51,15 +49,17 @@ struct GroupQueries: Sendable {
     private static let readPatience = Duration.seconds(5)
     private static let attemptsInMemory = 4
 
+    private static func selection(_ request: SearchRequest) throws -> UnsavedSelection? {
+        do { return try UnsavedSelection(request) } catch let error as SearchError { throw error.asQueryError }
+    }
+
     /// Lays what is in memory over what is saved: nobody waits for a save, and no instance is saved for it.
     ///
     /// - Returns: nil where that does not do.
     private func queryCurrent<Value: Sendable>(
         _ wanted: () -> GlanceDesk.Wanted,
-        _ consistency: ReadConsistency,
         _ body: @escaping @Sendable (ReaderPool, UnsavedRows) throws -> Value?
     ) async throws -> Value? {
-        guard consistency == .linearizable else { return nil }
         try checkServes()
         try await passReadBarrier(.current)
         // A save that ends in between makes the rows useless. Asking for another save would do that to other queries.
