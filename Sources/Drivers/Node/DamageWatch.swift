@@ -1,5 +1,6 @@
 import Identifiers
 import Logging
+import ProcessEngine
 import RaftLog
 import SQLite
 import StateStore
@@ -82,8 +83,7 @@ final class DamageWatch: Sendable {
         case let error as RaftLogError where error.code == .corrupted:
             // The history lacks what it was to have from the log.
             note(.history(group: group), error.description)
-        case let error as StateStoreError where [.invalidRow, .otherRows].contains(error.code):
-            note(.state(group: group), error.description)
+        case let error as any StorageFailure where error.isDamage: note(.state(group: group), "\(error)")
         default: return false
         }
         return true

@@ -29,6 +29,8 @@ struct GroupConnections: Sendable {
     var briefing: LeaderBriefing?
     /// Takes the placement table from group 0.
     var placement: KnownPlacement
+    /// Is told of what cannot be read.
+    var damages: DamageWatch
     /// The node cannot go on.
     var fail: @Sendable (String) -> Void
 }

@@ -250,7 +250,7 @@ final class GroupLoop: @unchecked Sendable {
             given += ended.keys.count
         } catch {
             // They leave with a save. Something of theirs cannot be read.
-            if (error as? any StorageFailure)?.isDamage ?? false { runner.post(.damageFound("\(error)")) }
+            connections.damages.note(error, group: runner.group)
         }
     }
 
@@ -511,7 +511,7 @@ final class GroupLoop: @unchecked Sendable {
             connections.placement.adopt(open, at: placementIndex)
         } catch {
             logger.error("the placement table cannot be read", metadata: ["error": "\(error)"])
-            if (error as? any StorageFailure)?.isDamage ?? false { runner.post(.damageFound("\(error)")) }
+            connections.damages.note(error, group: runner.group)
         }
     }
 

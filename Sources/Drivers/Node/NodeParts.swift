@@ -154,6 +154,7 @@ struct NodeParts: Sendable {
             sightChanged: { base.reports?.hurry() },
             briefing: base.briefing,
             placement: base.groups.placement,
+            damages: base.damages,
             fail: base.configuration.onFailure
         )
     }

@@ -2,7 +2,10 @@ import Foundation
 import JSON
 import ProcessKit
 import Randomness
+import SQLite
 import Testing
+
+@testable import StateStore
 
 /// Nodes that get their state as a snapshot: one that joins, one whose own is damaged.
 @Suite(.timeLimit(.minutes(3))) struct SnapshotTests {
@@ -19,27 +22,65 @@ import Testing
         return reply.status == 200 ? reply.json["page"]["totalItems"].int64Value : nil
     }
 
+    /// Lets the spare server join as node 4, and starts it.
+    private static func join(_ cluster: TestCluster) async throws -> TestServer {
+        try await cluster.issue(4)
+        let port = try FreePorts.find(1)[0]
+        try await cluster.command([
+            "cluster", "join", "--data", cluster[4].data, "--certs", "\(cluster.folder)/certs4", "--address",
+            "127.0.0.1:\(port)", "--server", cluster[1].url,
+        ])
+        try await onOwnThread { try cluster[4].launch() }
+        return cluster[4]
+    }
+
     @Test(arguments: [1, 3])
     func `a node that joins gets the states as snapshots, and then its vote`(groups: Int) async throws {
-        try await TestCluster.with(groups: groups) { cluster in
+        try await TestCluster.with(groups: groups, spares: 1) { cluster in
             try await cluster.start(1, 2, 3)
             try await Self.createInstances(cluster)
-            try await cluster.issue(4)
-            let data = "\(cluster.folder)/data4"
-            let port = try FreePorts.find(1)[0]
-            try await cluster.command([
-                "cluster", "join", "--data", data, "--certs", "\(cluster.folder)/certs4", "--address",
-                "127.0.0.1:\(port)", "--server", cluster[1].url,
-            ])
-            let joiner = try TestServer(data: data)
 
-            try await onOwnThread { try joiner.launch() }
+            let joiner = try await Self.join(cluster)
 
             let promoted = try await cluster.client(["cluster", "promote", "4"], node: 1)
             #expect(promoted.ending == .exited(0), "\(promoted)\n\(joiner.log)")
             #expect(try await Self.count(joiner) == 5)
             #expect(joiner.log.contains("fetched a snapshot") && joiner.log.contains("installed a snapshot"))
-            try await joiner.dispose()
+        }
+    }
+
+    @Test func `a damaged page that is met while a snapshot is made is reported, and does not spread`() async throws {
+        try await TestCluster.with(spares: 1) { cluster in
+            // given: a leader with a changed byte in a variable that nobody reads, and no scan that would find it
+            try await cluster.start(1, 2, 3)
+            try await Self.createInstances(cluster)
+            let padding = String(repeating: "-", count: 20_000)
+            _ = try await cluster[1].create("one-task", variables: #"{"note":"\#(padding)needle\#(padding)"}"#)
+            // This search waits until the node has saved the variable.
+            try await cluster[1].call(.post("/v2/variables/search"))
+            try await cluster[1].stop()
+            let file = URL(fileURLWithPath: "\(cluster[1].data)/state/1/0/state.db")
+            try SQLiteState(folder: file.deletingLastPathComponent().path).database
+                .execute("PRAGMA wal_checkpoint(TRUNCATE)")
+            var bytes = try Data(contentsOf: file)
+            bytes[try #require(bytes.range(of: Data("needle".utf8))).lowerBound] ^= 0x20
+            try bytes.write(to: file)
+            try await cluster.start(1) { _ in ["--scan-interval", "3600"] }
+            try await cluster.command(["cluster", "transfer-leader", "--to", "1", "--server", cluster[1].url])
+            try #require(!cluster[1].log.contains("damage"))
+
+            // when
+            let joiner = try await Self.join(cluster)
+
+            // then
+            try await cluster.untilLogged(1, "damage was found in this node's files", "state.db")
+            try await cluster.untilLogged(1, "has taken the place of the damaged one")
+            try await cluster.untilLogged(4, "installed a snapshot", "group=1")
+            let variables = try await eventually("the variable on the new node") {
+                let reply = try await joiner.send(.post("/v2/variables/search?truncateValues=false"))
+                return reply.status == 200 ? String(decoding: reply.body, as: UTF8.self) : nil
+            }
+            #expect(variables.contains("-needle-"))
         }
     }
 

@@ -191,9 +191,7 @@ final class SnapshotExchange: SnapshotInstalling {
             try? source.folder.removeOutgoing(number)
             guard isOfPresentState else { return }
             logger.error("a snapshot cannot be made now", metadata: ["group": "\(group)", "error": "\(error)"])
-            if let failure = error as? any StorageFailure, failure.isDamage, !damages.note(error, group: group) {
-                groups.post(group, .damageFound("\(error)"))
-            }
+            damages.note(error, group: group)
         }
     }
 
