@@ -5,6 +5,7 @@ import SQLite
 import StateMachine
 import Testing
 
+@testable import Drills
 @testable import StateStore
 
 /// `cluster compare` on real nodes, and what clients and operators see of members that are in dispute.
@@ -49,6 +50,34 @@ struct ComparisonTests {
             try await cluster[3].kill()
             let two = try await self.compare(cluster, node: 1)
             #expect(two.ending == .exited(0) && two.output.contains("node 3 was left out"), "\(two)")
+        }
+    }
+
+    @Test
+    func `a state that differed and was repaired leaves words in the log that fail a drill`() async throws {
+        try await TestCluster.with { cluster in
+            // given
+            func findings() -> [Finding] {
+                LogSign.contradictions(in: (1...3).map { cluster[$0].log.split(separator: "\n") }, under: [.stop])
+            }
+            try await cluster.start(1, 2, 3)
+            try await cluster[1].deploy(Locations.example("timer"))
+            _ = try await cluster[1].create("timer", variables: #"{"delay":"PT1H","note":"sound"}"#)
+            // This search waits until the node has saved the variable.
+            try await cluster[3].call(.post("/v2/variables/search"))
+            _ = try await cluster[3].stop()
+            #expect(findings().isEmpty)
+
+            // when
+            try Self.change(cluster[3].data)
+            try await onOwnThread { try cluster[3].launch() }
+            _ = try await eventually("a repair", within: .seconds(60)) {
+                _ = try? await cluster[1].send(.post("/v2/messages/publication", #"{"name":"m","timeToLive":1}"#))
+                return cluster[3].log.contains("has taken the place of the damaged one") ? true : nil
+            }
+
+            // then
+            #expect(findings().contains { $0.text.hasPrefix("node 3 says") })
         }
     }
 

@@ -267,7 +267,8 @@ final class DrillRun: Sendable {
         record.findings += self.ballastFindings()
         record.falseAlarms = self.falseAlarms()
         record.findings += Audit.differences(shown)
-        record.findings += self.contradictions()
+        let logs = (0..<self.cluster.count).map(self.logLines)
+        record.findings += LogSign.contradictions(in: logs, under: self.scenario.faults.map(\.kind))
         let history = self.recorder.history
         record.registerOperations = history.operations.count
         if !history.operations.isEmpty { record.registers = RegisterCheck.verdict(history) }
@@ -300,15 +301,6 @@ final class DrillRun: Sendable {
         let lines = (0..<self.cluster.count).flatMap(self.logLines).filter { $0.contains(LogSign.alarm.rawValue) }
         let kinds = self.scenario.expectations.noAlarms
         return lines.filter { line in kinds.contains { line.contains("\($0):") } }.map { String($0.prefix(300)) }
-    }
-
-    /// What a node calls impossible in its log. A state that differs is repaired within moments: only the log tells.
-    private func contradictions() -> [Finding] {
-        let signs = LogSign.contradictions(under: self.scenario.faults.map(\.kind))
-        return (0..<self.cluster.count).flatMap { node in
-            self.logLines(node).filter { line in signs.contains { line.contains($0.rawValue) } }
-                .prefix(3).map { Finding(.wrong, "node \(node + 1) says: \($0.prefix(400))") }
-        }
     }
 
     /// What each node's state comes to, once all tell of the same entry, and that is behind all that the load did.
