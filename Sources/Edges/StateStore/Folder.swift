@@ -17,6 +17,8 @@ package struct FolderError: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// The calls of the operating system that the store makes beside SQLite's.
 enum Folder {
+    private static let removalAttempts = 5
+
     /// Makes a folder in one that exists, durably, unless it is there.
     static func make(_ path: String) throws {
         if mkdir(path, 0o750) != 0 {
@@ -69,13 +71,23 @@ enum Folder {
     }
 
     /// Removes a folder with the files and folders in it, as deep as the store makes them; nothing if there is none.
+    /// Another thread may remove it at the same time, or make a last few files in it.
     static func removeTree(_ path: String, depth: Int = 3) throws {
         if unlink(path) == 0 || errno == ENOENT { return }
         guard errno == EISDIR || errno == EPERM, depth > 0 else {
             throw FolderError(operation: "remove", path: path, number: errno)
         }
-        for name in try self.names(in: path) { try self.removeTree("\(path)/\(name)", depth: depth - 1) }
-        if rmdir(path) != 0 { throw FolderError(operation: "remove the folder", path: path, number: errno) }
+        for attempt in 1...self.removalAttempts {
+            let names: [String]
+            do { names = try self.names(in: path) } catch let error as FolderError where error.number == ENOENT {
+                return
+            }
+            for name in names { try self.removeTree("\(path)/\(name)", depth: depth - 1) }
+            if rmdir(path) == 0 || errno == ENOENT { return }
+            guard errno == ENOTEMPTY, attempt < self.removalAttempts else {
+                throw FolderError(operation: "remove the folder", path: path, number: errno)
+            }
+        }
     }
 
     static func move(_ source: String, to target: String) throws {

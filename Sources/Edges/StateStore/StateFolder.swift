@@ -14,6 +14,7 @@ import SQLite
 /// state/1/incoming/         files that are being received
 /// state/1/outgoing-7/       files that are being sent
 /// state/1/1.new/            half made
+/// state/1/garbage/          half removed
 /// ```
 package struct StateFolder: Hashable, Sendable {
     package let group: GroupID
@@ -90,7 +91,7 @@ package struct StateFolder: Hashable, Sendable {
     package func generations() throws -> [UInt64] { try Folder.names(in: self.path).compactMap { UInt64($0) }.sorted() }
 
     /// Deletes all other generations, and what was being received or sent. For the start, and after a change of
-    /// generation once nobody reads the old one any more.
+    /// generation. Whoever has the old one open can go on reading it; to open it fails.
     /// - Throws: `FolderError`.
     package func removeAll(except current: UInt64) throws {
         try Self.remove(in: self.path, except: current)
@@ -98,8 +99,14 @@ package struct StateFolder: Hashable, Sendable {
     }
 
     private static func remove(in folder: String, except current: UInt64) throws {
+        let garbage = "\(folder)/garbage"
+        try Folder.removeTree(garbage)
         for name in try Folder.names(in: folder) where name != "\(current)" {
-            try Folder.removeTree("\(folder)/\(name)")
+            // All files lose their paths at once. Otherwise a late reader could open a database whose write-ahead file
+            // is gone, and SQLite would make an empty one. A full disk may refuse the new name.
+            let path = "\(folder)/\(name)"
+            let isMoved = (try? Folder.move(path, to: garbage)) != nil
+            try Folder.removeTree(isMoved ? garbage : path)
         }
         try Folder.synchronize(folder)
     }
