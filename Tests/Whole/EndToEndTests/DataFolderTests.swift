@@ -69,7 +69,9 @@ struct DataFolderTests {
             try await server.start()
             let start = ContinuousClock.now
 
-            try FileManager.default.removeItem(atPath: server.data)
+            // Moved first: the server may still make files in it, and then it could not be removed.
+            try FileManager.default.moveItem(atPath: server.data, toPath: "\(server.data)-away")
+            Files.removeTree("\(server.data)-away")
             let ending = try await server.waitForEnd()
 
             #expect(ending == .exited(70))
