@@ -31,7 +31,7 @@ struct TutorialTests {
     @Test(
         .enabled(if: Self.hasOwnNetwork, "a network namespace needs root"),
         .timeLimit(.minutes(3)),
-        arguments: ["README.md", "docs/bundles.md"]
+        arguments: ["docs/getting-started/first-process.md", "docs/getting-started/first-bundle.md"]
     )
     func `a tutorial works literally, and prints what it says`(page: String) async throws {
         let script = try Self.lines(in: "sh", of: page).joined(separator: "\n") + "\n"

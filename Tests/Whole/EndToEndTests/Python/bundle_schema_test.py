@@ -17,7 +17,7 @@ validator = jsonschema.Draft7Validator(schema)
 
 good = [path.read_text() for path in docs.glob("examples/*.bundle.yaml")]
 good += re.findall(r"```yaml\n(.*?)```", (docs / "reference/bundles.md").read_text(), re.S)
-good += re.findall(r"\.bundle\.yaml <<'END'\n(.*?)END\n", (docs / "bundles.md").read_text(), re.S)
+good += re.findall(r"\.bundle\.yaml <<'END'\n(.*?)END\n", (docs / "getting-started/first-bundle.md").read_text(), re.S)
 assert len(good) > 10, len(good)
 for text in good:
     validator.validate({"name": "a", **yaml.safe_load(text)})
