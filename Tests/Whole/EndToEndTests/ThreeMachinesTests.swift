@@ -16,7 +16,7 @@ struct ThreeMachinesTests {
     @Test(
         .enabled(if: Self.hasNamespaces, "network, mount and process namespaces need root"),
         .timeLimit(.minutes(5)),
-        arguments: [("operations.md", "node 4 is a voter"), ("recovery.md", "node 3 is removed")]
+        arguments: [("getting-started/first-cluster.md", "node 4 is a voter"), ("guides/recovery.md", "node 3 is removed")]
     )
     func `the tutorial with three machines works literally`(document: String, expected: String) async throws {
         let folder = try Locations.temporaryFolder()
