@@ -2,30 +2,42 @@
 import Glibc
 import PackageDescription
 
-/// The same rules for every target: Swift 6, no implicit imports across modules, warnings are errors.
-let settings: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .treatAllWarnings(as: .error),
-    // Records are declared in modules and read by generic code in others: without this nothing of it is specialised,
-    // and with it only what is public (decision 32). That nobody looks at what is being changed is checked at run time
-    // by builds for tests; it takes a twentieth of the processor time.
-    .unsafeFlags(
-        ["-cross-module-optimization", "-enforce-exclusivity=unchecked"],
-        .when(configuration: .release)
-    ),
-    // So that the linker can order functions one by one (decision 211).
-    .unsafeFlags(["-Xfrontend", "-function-sections"], .when(configuration: .release)),
-]
+/// How hard the compiler works on a target. Optimising is most of the build time, so it is spent where it pays.
+enum Optimization {
+    /// Where servers and simulations spend their time. Optimised in debug builds too, with checks left on, because the
+    /// tests take several times as long otherwise.
+    case hot
+    /// Optimised in release builds.
+    case standard
+    /// Never optimised: subcommands and other code that mostly waits.
+    case cold
 
-/// For what simulated worlds and servers under test spend their time in: optimised in every build, because the tests
-/// run several times as long without it. Checks stay on.
-let optimised = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+    var settings: [SwiftSetting] {
+        let rules: [SwiftSetting] = [
+            .swiftLanguageMode(.v6),
+            .enableUpcomingFeature("ExistentialAny"),
+            .enableUpcomingFeature("MemberImportVisibility"),
+            .enableUpcomingFeature("InternalImportsByDefault"),
+            .treatAllWarnings(as: .error),
+            // Exclusivity checks cost a twentieth of the CPU time. Debug builds, and so the tests, keep them.
+            .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
+        ]
+        switch self {
+        case .hot:
+            // Records are declared in one module and read by generic code in another. Only cross-module optimisation
+            // specialises that code, and only for public declarations.
+            return rules + [
+                .unsafeFlags(["-O"], .when(configuration: .debug)),
+                .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
+            ]
+        case .standard: return rules
+        case .cold: return rules + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+        }
+    }
+}
 
-/// How the program is linked (decision 176). Its relocations are packed where glibc can read that, from 2.36 on.
-let programLinking: [String] = {
+/// Links with lld, and packs relocations where glibc supports that (2.36 and later).
+let linkerFlags: [String] = {
     var name = [CChar](repeating: 0, count: 64)
     confstr(Int32(_CS_GNU_LIBC_VERSION), &name, name.count)
     let text = String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
@@ -33,36 +45,422 @@ let programLinking: [String] = {
     return ["-use-ld=lld"] + (isOld ? [] : ["-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"])
 }()
 
-/// What a server runs until it is idle lies together in the program, so that few pages are resident (decision 211).
-let functionOrder = [
-    "-Xlinker", "--symbol-ordering-file=\(Context.packageDirectory)/scripts/order-functions.d/start.txt",
-    "-Xlinker", "--no-warn-symbol-ordering",
-]
+/// A target is named after its folder, unless it says otherwise.
+@MainActor extension Target {
+    private static func name(of folder: String) -> String { String(folder.split(separator: "/").last ?? "") }
 
-let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
-let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
-let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
-let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
-let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
-let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
-let hummingbirdCore: Target.Dependency = .product(name: "HummingbirdCore", package: "hummingbird")
-let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
-let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
-let swiftProtobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
-let unixSignals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
-let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
+    static func library(
+        _ folder: String,
+        named name: String? = nil,
+        _ optimization: Optimization = .standard,
+        uses dependencies: [Dependency] = [],
+        exclude: [String] = []
+    ) -> Target {
+        .target(
+            name: name ?? Self.name(of: folder),
+            dependencies: dependencies,
+            path: "Sources/\(folder)",
+            exclude: exclude,
+            swiftSettings: optimization.settings
+        )
+    }
 
-extension Target {
-    /// The tests in a folder below `Tests`, which gives them their name.
-    @MainActor static func tests(_ folder: String, of dependencies: [Dependency] = [], exclude: [String] = []) -> Target
-    {
+    /// An executable. All of them use mimalloc, so that benchmarks measure what a server runs.
+    static func program(_ folder: String, uses dependencies: [Dependency]) -> Target {
+        .executableTarget(
+            name: name(of: folder),
+            dependencies: dependencies,
+            path: "Sources/\(folder)",
+            swiftSettings: Optimization.standard.settings,
+            linkerSettings: [.linkedLibrary("mimalloc"), .unsafeFlags(linkerFlags)]
+        )
+    }
+
+    static func clang(
+        _ folder: String,
+        named name: String? = nil,
+        uses dependencies: [Dependency] = [],
+        exclude: [String] = []
+    ) -> Target {
+        .target(
+            name: name ?? Self.name(of: folder),
+            dependencies: dependencies,
+            path: "Sources/\(folder)",
+            exclude: exclude
+        )
+    }
+
+    static func system(_ name: String, pkgConfig: String? = nil, apt: String? = nil) -> Target {
+        .systemLibrary(
+            name: name,
+            path: "Sources/Base/\(name)",
+            pkgConfig: pkgConfig,
+            providers: apt.map { [.apt([$0])] }
+        )
+    }
+
+    static func tests(_ folder: String, uses dependencies: [Dependency] = [], exclude: [String] = []) -> Target {
         .testTarget(
-            name: String(folder.split(separator: "/")[1]),
+            name: name(of: folder),
             dependencies: dependencies,
             path: "Tests/\(folder)",
             exclude: exclude,
-            swiftSettings: settings
+            swiftSettings: Optimization.standard.settings,
+            linkerSettings: [.unsafeFlags(["-use-ld=lld"])]
         )
+    }
+}
+
+let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
+let httpClient: Target.Dependency = .product(name: "AsyncHTTPClient", package: "async-http-client")
+let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
+let hummingbirdCore: Target.Dependency = .product(name: "HummingbirdCore", package: "hummingbird")
+let hummingbirdTesting: Target.Dependency = .product(name: "HummingbirdTesting", package: "hummingbird")
+let jwtKit: Target.Dependency = .product(name: "JWTKit", package: "jwt-kit")
+let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
+let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
+let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
+let nioHTTP2: Target.Dependency = .product(name: "NIOHTTP2", package: "swift-nio-http2")
+let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
+let nioTLS: Target.Dependency = .product(name: "NIOTLS", package: "swift-nio")
+let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
+let swiftProtobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
+let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
+let unixSignals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
+let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
+
+let systemLibraries: [Target] = [
+    .system("CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
+    .system("CFileIdentity"),
+    .system("CLibuv", pkgConfig: "libuv", apt: "libuv1-dev"),
+    .system("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
+    .system("CProcessor"),
+    .system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev"),
+    .system("CZstd", pkgConfig: "libzstd", apt: "libzstd-dev"),
+]
+
+/// `uses` lists exactly what a target imports. ImportTests checks that, and the direction between the layers.
+let targets: [Target] = [
+    // MARK: Base
+
+    .library("Base/BPMNModel", .hot),
+    .clang("Base/CCurl"),
+    .library("Base/Checksum", .hot, uses: ["CProcessor"]),
+    .library("Base/Compression", .hot, uses: ["CZstd"]),
+    .library("Base/FEEL", .hot, uses: ["Randomness"]),
+    .library("Base/Hashing", uses: ["COpenSSL"]),
+    .library("Base/Identifiers", .hot),
+    .library("Base/JSON", .hot),
+    .library("Base/ProcessKit", uses: ["JSON"]),
+    .library("Base/Randomness", .hot),
+    .library("Base/SQLite", .hot, uses: ["CSQLite"]),
+    .library("Base/StorageFiles", .hot, uses: ["CFileIdentity"]),
+    .library("Base/Waiting", .hot),
+    .tests("Base/FEELTests", uses: ["FEEL", "Randomness"]),
+    .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),
+    .tests("Base/ProcessKitTests", uses: ["JSON", "ProcessKit"]),
+    .tests("Base/RandomnessTests", uses: ["Randomness"]),
+    .tests("Base/SQLiteTests", uses: ["SQLite"]),
+
+    // MARK: Cluster
+
+    .library("Cluster/BackupCore", .hot, uses: ["Checksum", "Identifiers", "RaftCore", "Records", "StateMachine"]),
+    .library("Cluster/ClusterCertificates", uses: ["COpenSSL"]),
+    .library("Cluster/ClusterState", .hot, uses: ["Records", "StateMachine"]),
+    .library(
+        "Cluster/ClusterTransport",
+        uses: ["Checksum", "CLibuv", "COpenSSL", "Identifiers", "RaftCore", logging, swiftProtobuf],
+        exclude: ["Wire/Wire.proto"]
+    ),
+    .library("Cluster/Comparison", .hot, uses: ["Identifiers", "Records", "StateMachine"]),
+    .library(
+        "Cluster/Gateway",
+        uses: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Objects", "Outcomes", "ProcessEngine"]
+    ),
+    .library(
+        "Cluster/Node",
+        uses: [
+            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates", "ClusterTransport",
+            "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity", "InstalledModules", "JSON", "Objects",
+            "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore",
+            "Waiting", logging, nioPosix,
+        ]
+    ),
+    .library("Cluster/Outcomes", .hot, uses: ["StateMachine"]),
+    .library("Cluster/RaftCore", .hot, uses: ["Identifiers", "Randomness"]),
+    .library("Cluster/RaftLog", .hot, uses: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"]),
+    .library("Cluster/Records", .hot, uses: ["Identifiers"]),
+    .library(
+        "Cluster/ReplicaCore",
+        .hot,
+        uses: ["Checksum", "Compression", "Identifiers", "Outcomes", "RaftCore", "Records", "StateMachine"]
+    ),
+    .library("Cluster/StateMachine", .hot, uses: ["Identifiers", "Records"]),
+    .library(
+        "Cluster/StateStore",
+        .hot,
+        uses: [
+            "Comparison", "Compression", "CProcessor", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
+            "Records", "SQLite", "Waiting",
+        ]
+    ),
+    .tests("Cluster/BackupCoreTests", uses: ["BackupCore", "Identifiers", "Randomness"]),
+    .tests("Cluster/ClusterCertificatesTests", uses: ["ClusterCertificates"]),
+    .tests(
+        "Cluster/ClusterTransportTests",
+        uses: ["Checksum", "ClusterTransport", "Identifiers", "RaftCore", "Randomness", logging, swiftProtobuf]
+    ),
+    .tests("Cluster/ComparisonTests", uses: ["Comparison", "Identifiers", "ProcessEngine", "Records"]),
+    .tests(
+        "Cluster/NodeTests",
+        uses: [
+            "Comparison", "Gateway", "Identifiers", "Node", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
+            "Records", "ReplicaCore", "SQLite", "StateStore", "Waiting", logging,
+        ]
+    ),
+    .tests("Cluster/RaftCoreTests", uses: ["Identifiers", "RaftCore", "Randomness"]),
+    .tests(
+        "Cluster/RaftLogTests",
+        uses: [
+            "Checksum", "Identifiers", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "SimulatedDisk",
+            "StateStore",
+        ]
+    ),
+    .tests(
+        "Cluster/ReplicaCoreTests",
+        uses: [
+            "BPMNModel", "BPMNParsing", "ClusterState", "Compression", "Identifiers", "InstalledModules", "Outcomes",
+            "PlainState", "ProcessEngine", "RaftCore", "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine",
+            "StateStore",
+        ],
+        exclude: ["Traces"]
+    ),
+    .tests(
+        "Cluster/StateStoreTests",
+        uses: [
+            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "Objects",
+            "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite",
+            "StateStore",
+        ]
+    ),
+
+    // MARK: Web
+
+    .library("Web/Authentication", uses: ["COpenSSL", "Hashing", "JSON", httpClient, jwtKit, logging, nioCore]),
+    .clang("Web/CConsoleSite"),
+    .library("Web/Console", uses: ["CConsoleSite", "Checksum", "Compression"], exclude: ["Site"]),
+    .library(
+        "Web/HTTPAPI",
+        uses: [
+            "Alarms", "Authentication", "BPMNModel", "BPMNParsing", "Bundles", "Comparison", "Console", "Fleet",
+            "Gateway", "Hashing", "Health", "Identifiers", "Identity", "InstalledModules", "JSON", "Objects",
+            "Outcomes", "ProcessEngine", "Runners", "Schedules", hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1,
+            nioHTTP2, nioPosix, nioSSL, nioTLS,
+        ]
+    ),
+    .tests("Web/AuthenticationTests", uses: ["Authentication", "Hashing"]),
+    .tests(
+        "Web/HTTPAPITests",
+        uses: [
+            "Comparison", "Compression", "Gateway", "HTTPAPI", "Identifiers", "Identity", "JSON", "Outcomes",
+            "ProcessEngine", "Randomness", httpTypes, hummingbirdTesting, lifecycle, logging, nioCore, nioHTTP1,
+            nioPosix,
+        ]
+    ),
+
+    // MARK: Client
+
+    .library(
+        "Client/CommandLineClient",
+        uses: [
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "Compression", "FEEL", "JSON",
+            "ProcessKit", argumentParser, httpClient, nioCore, nioHTTP1, nioPosix, nioSSL, subprocess, systemPackage,
+        ]
+    ),
+    .tests(
+        "Client/CommandLineClientTests",
+        uses: [
+            "ClusterCertificates", "CommandLineClient", "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1,
+            nioPosix,
+        ]
+    ),
+
+    // MARK: Runner
+
+    .library(
+        "Runner/BuiltInJobs",
+        uses: [
+            "CExpat", "CJobs", "Compression", "FEEL", "Hashing", "JSON", "ProcessKit", httpClient, nioCore, nioHTTP1,
+            nioSSL,
+        ]
+    ),
+    .clang("Runner/CJobs"),
+    .tests(
+        "Runner/BuiltInJobsTests",
+        uses: ["BuiltInJobs", "Compression", "JSON", "ProcessKit"],
+        exclude: ["shop.py"]
+    ),
+
+    // MARK: Features
+
+    .library(
+        "Features/Alarms/Channels",
+        uses: ["Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON", subprocess, systemPackage]
+    ),
+    .library("Features/Alarms/Health", uses: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"]),
+    .library("Features/Alarms/Model", named: "Alarms", uses: ["Identifiers", "Records", "StateMachine"]),
+    .library("Features/Bundles/Model", named: "Bundles", uses: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", yams]),
+    .library("Features/Fleet/Model", named: "Fleet", uses: ["JSON", httpClient, nioCore, nioHTTP1, nioSSL]),
+    .library(
+        "Features/Identity/Model",
+        named: "Identity",
+        uses: ["Hashing", "Identifiers", "Records", "StateMachine"]
+    ),
+    .library(
+        "Features/Objects/Model",
+        named: "Objects",
+        uses: ["Hashing", "Identifiers", "JSON", "Records", "StateMachine"]
+    ),
+    .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "CExpat", "FEEL"]),
+    .library(
+        "Features/Processes/Model",
+        named: "ProcessEngine",
+        .hot,
+        uses: ["BPMNModel", "FEEL", "Identifiers", "JSON", "Records", "StateMachine"]
+    ),
+    .library(
+        "Features/Runners/Model",
+        named: "Runners",
+        uses: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"]
+    ),
+    .library(
+        "Features/Schedules/DropFolders",
+        uses: ["Gateway", "Hashing", "Outcomes", "Schedules", "StateMachine", logging]
+    ),
+    .library(
+        "Features/Schedules/Model",
+        named: "Schedules",
+        uses: ["BPMNModel", "FEEL", "Hashing", "Identifiers", "JSON", "Records", "StateMachine"]
+    ),
+    .tests("Features/BPMNParsingTests", uses: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
+    .tests("Features/BundlesTests", uses: ["BPMNParsing", "Bundles"]),
+    .tests("Features/ChannelsTests", uses: ["Channels", "Health"]),
+    .tests(
+        "Features/HealthTests",
+        uses: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"]
+    ),
+    .tests(
+        "Features/IdentityModuleTests",
+        uses: ["Identifiers", "Identity", "InstalledModules", "PlainState", "Records", "StateMachine"]
+    ),
+    .tests(
+        "Features/ObjectsTests",
+        uses: ["Identifiers", "JSON", "Objects", "PlainState", "Randomness", "Records", "StateMachine"]
+    ),
+    .tests(
+        "Features/ProcessEngineTests",
+        uses: [
+            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers",
+            "Identity", "InstalledModules", "Objects", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules",
+            "SQLite", "StateMachine", "StateStore",
+        ],
+        exclude: ["Golden", "Models"]
+    ),
+    .tests(
+        "Features/SchedulesTests",
+        uses: [
+            "FEEL", "Hashing", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Schedules",
+            "StateMachine",
+        ]
+    ),
+
+    // MARK: Tools
+
+    .library(
+        "Tools/Drills",
+        .cold,
+        uses: ["JSON", "Linearizability", "ProcessKit", "Randomness", argumentParser, yams]
+    ),
+    .library(
+        "Tools/InstalledModules",
+        .hot,
+        uses: [
+            "Alarms", "ClusterState", "Identifiers", "Identity", "Objects", "ProcessEngine", "Runners", "Schedules",
+            "StateMachine",
+        ]
+    ),
+    .program(
+        "Tools/thalweg",
+        uses: [
+            "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "DropFolders", "Fleet", "Gateway",
+            "HTTPAPI", "Node", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+        ]
+    ),
+    .program(
+        "Tools/thalweg-bench",
+        uses: [
+            "BPMNModel", "BPMNParsing", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "ProcessKit",
+            "RaftCore", "RaftLog", "Records", "StateMachine", "StateStore", argumentParser,
+        ]
+    ),
+    .program("Tools/thalweg-simulate", uses: ["NodeSimulation", "Simulation", argumentParser]),
+    .tests("Tools/DrillsTests", uses: ["Drills", "JSON", "ProcessKit", "Randomness"]),
+    .tests("Tools/ThalwegBenchTests", uses: ["JSON", "thalweg-bench"]),
+
+    // MARK: TestKits
+
+    .library("TestKits/Linearizability", .hot),
+    .library(
+        "TestKits/NodeSimulation",
+        .hot,
+        uses: [
+            "Alarms", "BPMNModel", "BPMNParsing", "Health", "Identifiers", "InstalledModules", "Linearizability",
+            "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SimulatedDisk",
+            "Simulation", "SQLite", "StateStore",
+        ]
+    ),
+    .library("TestKits/PlainState", uses: ["Records", "StateMachine"]),
+    .library("TestKits/SimulatedDisk", .hot, uses: ["CSQLite", "Randomness", "StorageFiles"]),
+    .library(
+        "TestKits/Simulation",
+        .hot,
+        uses: ["Identifiers", "Linearizability", "RaftCore", "RaftLog", "Randomness", "SimulatedDisk", "SQLite"]
+    ),
+    .tests("TestKits/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
+    .tests("TestKits/NodeSimulationTests", uses: ["NodeSimulation", "Simulation"]),
+    .tests("TestKits/SimulatedDiskTests", uses: ["SimulatedDisk", "SQLite", "StorageFiles"]),
+    .tests("TestKits/SimulationTests", uses: ["Identifiers", "RaftCore", "Simulation"]),
+
+    // MARK: The whole product
+
+    .tests("Whole/ArchitectureTests"),
+    .tests(
+        "Whole/EndToEndTests",
+        uses: [
+            "BackupCore", "Drills", "HTTPAPI", "Identifiers", "JSON", "Node", "ProcessKit", "Randomness", "SQLite",
+            "StateMachine", "StateStore", "thalweg", nioHTTP1,
+        ],
+        exclude: ["Models", "Python", "Scripts"]
+    ),
+    .tests(
+        "Whole/FuzzTests",
+        uses: [
+            "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
+            "Checksum", "ClusterTransport", "Compression", "FEEL", "Health", "HTTPAPI", "Identifiers", "Identity",
+            "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore",
+            "SQLite", "StateMachine", "StateStore", swiftProtobuf,
+        ],
+        exclude: ["Findings"]
+    ),
+]
+
+// A feature's folder holds further targets, such as its model, which are no part of the target around them.
+for outer in targets {
+    let prefix = "\(outer.path ?? "")/"
+    outer.exclude += targets.compactMap(\.path).filter { $0.hasPrefix(prefix) }.map {
+        String($0.dropFirst(prefix.count))
     }
 }
 
@@ -85,520 +483,7 @@ let package = Package(
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
         .package(url: "https://github.com/vapor/jwt-kit", exact: "5.7.1"),
     ],
-    targets: [
-        // C libraries of the system.
-        .systemLibrary(
-            name: "CExpat",
-            path: "Sources/CLibraries/CExpat",
-            pkgConfig: "expat",
-            providers: [.apt(["libexpat1-dev"])]
-        ),
-        .systemLibrary(name: "CFileIdentity", path: "Sources/CLibraries/CFileIdentity"),
-        .systemLibrary(
-            name: "CLibuv",
-            path: "Sources/CLibraries/CLibuv",
-            pkgConfig: "libuv",
-            providers: [.apt(["libuv1-dev"])]
-        ),
-        .systemLibrary(
-            name: "COpenSSL",
-            path: "Sources/CLibraries/COpenSSL",
-            pkgConfig: "openssl",
-            providers: [.apt(["libssl-dev"])]
-        ),
-        .systemLibrary(
-            name: "CSQLite",
-            path: "Sources/CLibraries/CSQLite",
-            pkgConfig: "sqlite3",
-            providers: [.apt(["libsqlite3-dev"])]
-        ),
-        .systemLibrary(name: "CProcessor", path: "Sources/CLibraries/CProcessor"),
-        .systemLibrary(
-            name: "CZstd",
-            path: "Sources/CLibraries/CZstd",
-            pkgConfig: "libzstd",
-            providers: [.apt(["libzstd-dev"])]
-        ),
-
-        // Loads libcurl when it is needed, and makes its calls, which take variable arguments.
-        .target(name: "CCurl", path: "Sources/CLibraries/CCurl"),
-
-        // What built-in jobs need of the system: a keeper for their processes, and libarchive, loaded when needed.
-        .target(name: "CJobs", path: "Sources/CLibraries/CJobs"),
-
-        // The console's pages, as bytes.
-        .target(name: "CConsoleSite", path: "Sources/CLibraries/CConsoleSite"),
-
-        // Pure cores.
-        .target(
-            name: "BackupCore",
-            dependencies: ["Checksum", "Identifiers", "RaftCore", "Records", "StateMachine"],
-            path: "Sources/Cores/BackupCore",
-            swiftSettings: optimised
-        ),
-        .target(name: "BPMNModel", path: "Sources/Cores/BPMNModel", swiftSettings: optimised),
-        .target(
-            name: "Checksum",
-            dependencies: ["CProcessor"],
-            path: "Sources/Cores/Checksum",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "Compression",
-            dependencies: ["CZstd"],
-            path: "Sources/Cores/Compression",
-            swiftSettings: optimised
-        ),
-        .target(name: "FEEL", dependencies: ["Randomness"], path: "Sources/Cores/FEEL", swiftSettings: optimised),
-        .target(name: "Identifiers", path: "Sources/Cores/Identifiers", swiftSettings: optimised),
-        .target(name: "JSON", path: "Sources/Cores/JSON", swiftSettings: optimised),
-        .target(name: "Linearizability", path: "Sources/Kits/Linearizability", swiftSettings: optimised),
-        .target(
-            name: "ProcessEngine",
-            dependencies: ["BPMNModel", "FEEL", "Identifiers", "JSON", "Records", "StateMachine"],
-            path: "Sources/Modules/ProcessEngine",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "ClusterState",
-            dependencies: ["Records", "StateMachine"],
-            path: "Sources/Modules/ClusterState",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "Alarms",
-            dependencies: ["Identifiers", "Records", "StateMachine"],
-            path: "Sources/Modules/Alarms",
-            swiftSettings: settings
-        ),
-        .target(name: "Hashing", dependencies: ["COpenSSL"], path: "Sources/Cores/Hashing", swiftSettings: settings),
-        .target(
-            name: "Identity",
-            dependencies: ["Hashing", "Identifiers", "Records", "StateMachine"],
-            path: "Sources/Modules/Identity",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Schedules",
-            dependencies: ["BPMNModel", "FEEL", "Hashing", "Identifiers", "JSON", "Records", "StateMachine"],
-            path: "Sources/Modules/Schedules",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Objects",
-            dependencies: ["Hashing", "Identifiers", "JSON", "Records", "StateMachine"],
-            path: "Sources/Modules/Objects",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Health",
-            dependencies: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"],
-            path: "Sources/Cores/Health",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "InstalledModules",
-            dependencies: [
-                "Alarms", "ClusterState", "Identifiers", "Identity", "ProcessEngine", "Runners", "Schedules",
-                "StateMachine", "Objects",
-            ],
-            path: "Sources/Modules/InstalledModules",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "Runners",
-            dependencies: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"],
-            path: "Sources/Modules/Runners",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Comparison",
-            dependencies: ["Identifiers", "Records", "StateMachine"],
-            path: "Sources/Cores/Comparison",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "Records",
-            dependencies: ["Identifiers"],
-            path: "Sources/Cores/Records",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "StateMachine",
-            dependencies: ["Identifiers", "Records"],
-            path: "Sources/Cores/StateMachine",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "RaftCore",
-            dependencies: ["Identifiers", "Randomness"],
-            path: "Sources/Cores/RaftCore",
-            swiftSettings: optimised
-        ),
-        .target(name: "Randomness", path: "Sources/Cores/Randomness", swiftSettings: optimised),
-        .target(
-            name: "Outcomes",
-            dependencies: ["StateMachine"],
-            path: "Sources/Cores/Outcomes",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "ReplicaCore",
-            dependencies: [
-                "Checksum", "Compression", "Identifiers", "Outcomes", "RaftCore", "Records", "StateMachine",
-            ],
-            path: "Sources/Cores/ReplicaCore",
-            swiftSettings: optimised
-        ),
-
-        // Edges.
-        .target(
-            name: "Authentication",
-            dependencies: [
-                "COpenSSL", "Hashing", "JSON", logging, nioCore, .product(name: "JWTKit", package: "jwt-kit"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            ],
-            path: "Sources/Edges/Authentication",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "BPMNParsing",
-            dependencies: ["BPMNModel", "CExpat", "FEEL"],
-            path: "Sources/Edges/BPMNParsing",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "BuiltInJobs",
-            dependencies: [
-                "CExpat", "CJobs", "Compression", "FEEL", "Hashing", "JSON", "ProcessKit", nioCore, nioHTTP1, nioSSL,
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            ],
-            path: "Sources/Edges/BuiltInJobs",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Bundles",
-            dependencies: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", yams],
-            path: "Sources/Edges/Bundles",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Channels",
-            dependencies: [
-                "Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON",
-                .product(name: "Subprocess", package: "swift-subprocess"),
-                .product(name: "SystemPackage", package: "swift-system"),
-            ],
-            path: "Sources/Edges/Channels",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "ClusterCertificates",
-            dependencies: ["COpenSSL"],
-            path: "Sources/Edges/ClusterCertificates",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "ClusterTransport",
-            dependencies: ["CLibuv", "COpenSSL", "Checksum", "Identifiers", "RaftCore", logging, swiftProtobuf],
-            path: "Sources/Edges/ClusterTransport",
-            exclude: ["Wire/Wire.proto"],
-            swiftSettings: settings
-        ),
-        .target(
-            name: "CommandLineClient",
-            dependencies: [
-                "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "Compression", "FEEL",
-                "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1, nioPosix,
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                nioSSL,
-                .product(name: "Subprocess", package: "swift-subprocess"),
-                .product(name: "SystemPackage", package: "swift-system"),
-            ],
-            path: "Sources/Edges/CommandLineClient",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Console",
-            dependencies: ["CConsoleSite", "Checksum", "Compression"],
-            path: "Sources/Edges/Console",
-            exclude: ["Site"],
-            swiftSettings: settings
-        ),
-        .target(
-            name: "DropFolders",
-            dependencies: ["Gateway", "Hashing", "Outcomes", "Schedules", "StateMachine", logging],
-            path: "Sources/Edges/DropFolders",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Fleet",
-            dependencies: [
-                "JSON", nioCore, nioHTTP1, nioSSL, .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            ],
-            path: "Sources/Edges/Fleet",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Gateway",
-            dependencies: [
-                "Alarms", "Comparison", "Health", "Identifiers", "Identity", "Objects", "Outcomes", "ProcessEngine",
-            ],
-            path: "Sources/Cores/Gateway",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "HTTPAPI",
-            dependencies: [
-                "BPMNModel", "BPMNParsing", "Bundles", "Hashing", "Objects",
-                "Alarms", "Authentication", "Comparison", "Console", "Fleet", "Gateway", "Health", "Identifiers",
-                "Identity", "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "Runners", "Schedules",
-                hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL,
-                .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-                .product(name: "NIOTLS", package: "swift-nio"),
-            ],
-            path: "Sources/Edges/HTTPAPI",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "RaftLog",
-            dependencies: ["Checksum", "Identifiers", "RaftCore", "StorageFiles"],
-            path: "Sources/Edges/RaftLog",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "StorageFiles",
-            dependencies: ["CFileIdentity"],
-            path: "Sources/Edges/StorageFiles",
-            swiftSettings: optimised
-        ),
-        .target(name: "Waiting", path: "Sources/Edges/Waiting", swiftSettings: optimised),
-        .target(name: "SQLite", dependencies: ["CSQLite"], path: "Sources/Edges/SQLite", swiftSettings: optimised),
-        .target(
-            name: "SimulatedDisk",
-            dependencies: ["CSQLite", "Randomness", "StorageFiles"],
-            path: "Sources/Kits/SimulatedDisk",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "StateStore",
-            dependencies: [
-                "Comparison", "Compression", "CProcessor", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
-                "Records", "SQLite", "Waiting",
-            ],
-            path: "Sources/Edges/StateStore",
-            swiftSettings: optimised
-        ),
-
-        // Drivers.
-        .target(
-            name: "Node",
-            dependencies: [
-                "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates",
-                "ClusterTransport", "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity",
-                "InstalledModules", "JSON", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records",
-                "ReplicaCore", "SQLite", "StateStore", "Objects", "Waiting", logging, nioPosix,
-            ],
-            path: "Sources/Drivers/Node",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "ProcessKit",
-            dependencies: ["JSON"],
-            path: "Sources/Kits/ProcessKit",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Drills",
-            dependencies: ["JSON", "Linearizability", "ProcessKit", "Randomness", argumentParser, yams],
-            path: "Sources/Tools/Drills",
-            swiftSettings: settings
-        ),
-        .executableTarget(
-            name: "thalweg",
-            dependencies: [
-                "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "Fleet", "Gateway", "HTTPAPI",
-                "Node", "DropFolders", argumentParser, logging, lifecycle, nioCore, nioPosix, unixSignals,
-            ],
-            path: "Sources/Tools/thalweg",
-            swiftSettings: settings,
-            // Takes the place of the system's allocator (decision 55).
-            linkerSettings: [
-                .linkedLibrary("mimalloc"), .unsafeFlags(programLinking),
-                .unsafeFlags(functionOrder, .when(configuration: .release)),
-            ]
-        ),
-
-        .target(
-            name: "NodeSimulation",
-            dependencies: [
-                "Alarms", "BPMNModel", "BPMNParsing", "Health", "Identifiers", "InstalledModules", "Linearizability",
-                "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SQLite",
-                "SimulatedDisk", "Simulation", "StateStore",
-            ],
-            path: "Sources/Kits/NodeSimulation",
-            swiftSettings: optimised
-        ),
-        .target(
-            name: "PlainState",
-            dependencies: ["Records", "StateMachine"],
-            path: "Sources/Kits/PlainState",
-            swiftSettings: settings
-        ),
-        .target(
-            name: "Simulation",
-            dependencies: [
-                "Identifiers", "Linearizability", "RaftCore", "RaftLog", "Randomness", "SQLite", "SimulatedDisk",
-            ],
-            path: "Sources/Kits/Simulation",
-            swiftSettings: optimised
-        ),
-        .executableTarget(
-            name: "thalweg-simulate",
-            dependencies: ["NodeSimulation", "Simulation", argumentParser],
-            path: "Sources/Tools/thalweg-simulate",
-            swiftSettings: settings
-        ),
-        .executableTarget(
-            name: "thalweg-bench",
-            dependencies: [
-                "BPMNModel", "BPMNParsing", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "ProcessKit",
-                "RaftCore", "RaftLog", "Records", "StateMachine", "StateStore", argumentParser,
-            ],
-            path: "Sources/Tools/thalweg-bench",
-            swiftSettings: settings,
-            // What it measures within itself runs as in the server.
-            linkerSettings: [.linkedLibrary("mimalloc")]
-        ),
-
-        // Tests.
-        .tests("Whole/ArchitectureTests"),
-        .tests("Cores/BackupCoreTests", of: ["BackupCore", "Identifiers", "Randomness"]),
-        .tests(
-            "Modules/ProcessEngineTests",
-            of: [
-                "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers",
-                "Identity", "InstalledModules", "ProcessEngine", "Randomness", "Records", "Runners", "SQLite",
-                "Schedules", "StateStore", "Objects",
-            ],
-            exclude: ["Golden", "Models"]
-        ),
-        .tests("Edges/BPMNParsingTests", of: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
-        .tests("Edges/BundlesTests", of: ["BPMNParsing", "Bundles"]),
-        .tests("Kits/NodeSimulationTests", of: ["Identifiers", "NodeSimulation", "Simulation"]),
-        .tests(
-            "Cores/ReplicaCoreTests",
-            of: [
-                "BPMNModel", "BPMNParsing", "ClusterState", "Compression", "Identifiers", "InstalledModules",
-                "Outcomes", "PlainState", "ProcessEngine", "RaftCore", "Randomness", "Records", "ReplicaCore", "SQLite",
-                "StateMachine", "StateStore",
-            ],
-            exclude: ["Traces"]
-        ),
-        .tests(
-            "Edges/HTTPAPITests",
-            of: [
-                "Comparison", "Compression", "Gateway", "HTTPAPI", "Identifiers", "Identity", "JSON", "Outcomes",
-                "ProcessEngine", "Randomness", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
-                .product(name: "HummingbirdTesting", package: "hummingbird"),
-            ]
-        ),
-        .tests(
-            "Whole/FuzzTests",
-            of: [
-                "Authentication", "BuiltInJobs", "Bundles", "Compression", "Identity",
-                "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "Checksum", "ClusterTransport", "FEEL",
-                "HTTPAPI", "Health", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog",
-                "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
-            ],
-            exclude: ["Findings"]
-        ),
-        .tests("Tools/DrillsTests", of: ["Drills", "JSON", "ProcessKit", "Randomness"]),
-        .tests("Edges/AuthenticationTests", of: ["Authentication", "Hashing"]),
-        .tests(
-            "Modules/IdentityModuleTests",
-            of: ["Identifiers", "Identity", "InstalledModules", "PlainState", "Records", "StateMachine"]
-        ),
-        .tests(
-            "Modules/SchedulesTests",
-            of: [
-                "FEEL", "Hashing", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Schedules",
-                "StateMachine",
-            ]
-        ),
-        .tests(
-            "Modules/ObjectsTests",
-            of: ["Identifiers", "JSON", "Objects", "PlainState", "Randomness", "Records", "StateMachine"]
-        ),
-        .tests(
-            "Cores/HealthTests",
-            of: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"]
-        ),
-        .tests(
-            "Edges/BuiltInJobsTests",
-            of: ["BuiltInJobs", "Compression", "FEEL", "JSON", "ProcessKit"],
-            exclude: ["shop.py"]
-        ),
-        .tests("Edges/ChannelsTests", of: ["Channels", "Health"]),
-        .tests("Cores/JSONTests", of: ["JSON", "Randomness"]),
-        .tests("Kits/LinearizabilityTests", of: ["Linearizability", "Randomness"]),
-        .tests(
-            "Drivers/NodeTests",
-            of: [
-                "Comparison", "Gateway", "Identifiers", "Node", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
-                "Records", "ReplicaCore", "StateStore", "Waiting", logging,
-            ]
-        ),
-        .tests(
-            "Edges/RaftLogTests",
-            of: [
-                "Checksum", "Identifiers", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
-                "SimulatedDisk", "StateStore",
-            ]
-        ),
-        .tests("Kits/SimulatedDiskTests", of: ["SQLite", "SimulatedDisk", "StorageFiles"]),
-        .tests("Tools/ThalwegBenchTests", of: ["JSON", "ProcessKit", "thalweg-bench"]),
-        .tests(
-            "Edges/ClusterTransportTests",
-            of: [
-                "CLibuv", "COpenSSL", "Checksum", "ClusterTransport", "Identifiers", "RaftCore", "Randomness", logging,
-                swiftProtobuf,
-            ]
-        ),
-        .tests("Cores/ComparisonTests", of: ["Comparison", "Identifiers", "ProcessEngine", "Records"]),
-        .tests("Cores/RaftCoreTests", of: ["Identifiers", "RaftCore", "Randomness"]),
-        .tests("Kits/ProcessKitTests", of: ["JSON", "ProcessKit"]),
-        .tests("Cores/RandomnessTests", of: ["Randomness"]),
-        .tests("Kits/SimulationTests", of: ["Identifiers", "RaftCore", "Simulation"]),
-        .tests("Edges/SQLiteTests", of: ["SQLite"]),
-        .testTarget(
-            name: "EndToEndTests",
-            // The executable is run by the tests, as a process.
-            dependencies: [
-                "BackupCore", "Drills", "HTTPAPI", "Identifiers", "JSON", "Node", "ProcessKit", "Randomness", "SQLite",
-                "StateMachine", "StateStore", "thalweg", nioHTTP1,
-            ],
-            path: "Tests/Whole/EndToEndTests",
-            exclude: ["Models", "Python", "Scripts"],
-            swiftSettings: settings
-        ),
-        .tests("Cores/FEELTests", of: ["FEEL", "Randomness"]),
-        .tests(
-            "Edges/StateStoreTests",
-            of: [
-                "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "PlainState",
-                "ProcessEngine", "Randomness", "Records", "Runners", "SQLite", "Schedules", "SimulatedDisk",
-                "StateStore", "Objects",
-            ]
-        ),
-        .tests("Edges/ClusterCertificatesTests", of: ["ClusterCertificates"]),
-        .tests(
-            "Edges/CommandLineClientTests",
-            of: [
-                "ClusterCertificates", "CommandLineClient", "JSON", argumentParser, nioCore, nioHTTP1, nioPosix,
-            ]
-        ),
-    ]
+    targets: systemLibraries + targets
 )
 
 // Only for scripts/fuzz, which says where libFuzzer's runtime is: the decoders that the tests feed too, instrumented,
@@ -612,13 +497,13 @@ if let runtime = Context.environment["THALWEG_FUZZER_RUNTIME"] {
             name: "FuzzTargets",
             dependencies: dependencies,
             path: "Tests/Whole/FuzzTests/Targets",
-            swiftSettings: settings
+            swiftSettings: Optimization.standard.settings
         ),
         .executableTarget(
             name: "thalweg-fuzz",
             dependencies: ["CLibFuzzer", "FuzzTargets"],
             path: "scripts/fuzz.d/Driver",
-            swiftSettings: settings,
+            swiftSettings: Optimization.standard.settings,
             linkerSettings: [.unsafeFlags([runtime]), .linkedLibrary("stdc++"), .linkedLibrary("m")]
         ),
     ]

@@ -105,7 +105,7 @@ import Testing
         #expect(rows.count > 80)
         for row in rows {
             let cells = row.split(separator: "|").map { $0.trimmingCharacters(in: [" ", "*"]) }
-            let file = root.appending(path: "Tests/Modules/ProcessEngineTests/\(cells[1]).swift")
+            let file = root.appending(path: "Tests/Features/ProcessEngineTests/\(cells[1]).swift")
             let isThere = try String(contentsOf: file, encoding: .utf8).contains("func `\(cells[2])`")
             #expect(isThere, "\(row)")
         }

@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct ConsoleTests {
     private static let site = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent().appending(path: "Sources/Edges/Console/Site")
+        .deletingLastPathComponent().deletingLastPathComponent().appending(path: "Sources/Web/Console/Site")
 
     private static let mediaTypes = [
         "css": "text/css; charset=utf-8", "mjs": "text/javascript; charset=utf-8", "svg": "image/svg+xml",

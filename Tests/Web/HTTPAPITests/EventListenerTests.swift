@@ -5,7 +5,7 @@ import Testing
 
 @testable import HTTPAPI
 
-/// What one client is told of changes. The stream as a whole is tried in `Tests/Edges/ConsoleTests/browser`.
+/// What one client is told of changes. The stream as a whole is tried in `Tests/Web/ConsoleTests/browser`.
 @Suite struct EventListenerTests {
     private static func listener(_ filter: EventListener.Filter = .init(), as access: Access? = nil) -> EventListener {
         EventListener(filter: filter, access: access, position: EventPosition(clusterID: "0123456789abcdef"))

@@ -6,7 +6,7 @@ import Testing
 /// Parts of the API that only a real server can show together: routes, engine and the SQL of searches.
 @Suite struct DialectTests {
     static let models = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "Modules/ProcessEngineTests/Models").path
+        .deletingLastPathComponent().appending(path: "Features/ProcessEngineTests/Models").path
 
     @Test(arguments: ["1", "2"]) func `a worker fetches the resource that its job links`(groups: String) async throws {
         try await TestServer.with { server in

@@ -6,7 +6,7 @@ import http from 'node:http';
 import { gzipSync } from 'node:zlib';
 
 const [port, serverPort] = process.argv.slice(2).map(Number);
-const site = new URL('../../../../Sources/Edges/Console/Site/', import.meta.url);
+const site = new URL('../../../../Sources/Web/Console/Site/', import.meta.url);
 const types = { css: 'text/css', html: 'text/html', mjs: 'text/javascript', svg: 'image/svg+xml' };
 const agent = new http.Agent({ keepAlive: true });
 const packed = new Map();

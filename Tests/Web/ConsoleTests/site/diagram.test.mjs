@@ -1,16 +1,16 @@
-// How models are read and drawn. Run with: node --test Tests/Edges/ConsoleTests/site/
+// How models are read and drawn. Run with: node --test Tests/Web/ConsoleTests/site/
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { innerPlane, planeOf, planesOf } from '../../../../Sources/Edges/Console/Site/assets/diagram/layout.mjs';
-import { isFlowNode, parseModel } from '../../../../Sources/Edges/Console/Site/assets/diagram/model.mjs';
-import { drawnPlane, extentOf } from '../../../../Sources/Edges/Console/Site/assets/diagram/scene.mjs';
-import { outlineOf, stepFrom } from '../../../../Sources/Edges/Console/Site/assets/diagram/walking.mjs';
-import { parseXML, XMLError } from '../../../../Sources/Edges/Console/Site/assets/diagram/xml.mjs';
-import { wrapped } from '../../../../Sources/Edges/Console/Site/assets/diagram/lettering.mjs';
-import { markup } from '../../../../Sources/Edges/Console/Site/assets/element.mjs';
+import { innerPlane, planeOf, planesOf } from '../../../../Sources/Web/Console/Site/assets/diagram/layout.mjs';
+import { isFlowNode, parseModel } from '../../../../Sources/Web/Console/Site/assets/diagram/model.mjs';
+import { drawnPlane, extentOf } from '../../../../Sources/Web/Console/Site/assets/diagram/scene.mjs';
+import { outlineOf, stepFrom } from '../../../../Sources/Web/Console/Site/assets/diagram/walking.mjs';
+import { parseXML, XMLError } from '../../../../Sources/Web/Console/Site/assets/diagram/xml.mjs';
+import { wrapped } from '../../../../Sources/Web/Console/Site/assets/diagram/lettering.mjs';
+import { markup } from '../../../../Sources/Web/Console/Site/assets/element.mjs';
 import { notation, rows } from './notation.mjs';
 
 const examples = new URL('../../../../docs/examples/', import.meta.url);

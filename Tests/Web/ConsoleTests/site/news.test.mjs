@@ -1,15 +1,15 @@
-// Events, charts, overlays and rights, without a server. Run with: node --test Tests/Edges/ConsoleTests/site/
+// Events, charts, overlays and rights, without a server. Run with: node --test Tests/Web/ConsoleTests/site/
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { takeEvents } from '../../../../Sources/Edges/Console/Site/assets/events.mjs';
-import { watch } from '../../../../Sources/Edges/Console/Site/assets/live.mjs';
-import { movement, parseMetrics, sampleOf } from '../../../../Sources/Edges/Console/Site/assets/metrics.mjs';
-import { parseReport } from '../../../../Sources/Edges/Console/Site/assets/pages/drills.mjs';
-import { heatOf } from '../../../../Sources/Edges/Console/Site/assets/pages/overlays.mjs';
-import { startVariables } from '../../../../Sources/Edges/Console/Site/assets/pages/start.mjs';
-import { mayForMany, mayOnInstances } from '../../../../Sources/Edges/Console/Site/assets/rights.mjs';
+import { takeEvents } from '../../../../Sources/Web/Console/Site/assets/events.mjs';
+import { watch } from '../../../../Sources/Web/Console/Site/assets/live.mjs';
+import { movement, parseMetrics, sampleOf } from '../../../../Sources/Web/Console/Site/assets/metrics.mjs';
+import { parseReport } from '../../../../Sources/Web/Console/Site/assets/pages/drills.mjs';
+import { heatOf } from '../../../../Sources/Web/Console/Site/assets/pages/overlays.mjs';
+import { startVariables } from '../../../../Sources/Web/Console/Site/assets/pages/start.mjs';
+import { mayForMany, mayOnInstances } from '../../../../Sources/Web/Console/Site/assets/rights.mjs';
 
 test('an event that has come in part is kept for later', () => {
     const { events, rest } = takeEvents('event: change\nid: a.1-2\ndata: {"a": 1}\n\nevent: hea');

@@ -1,4 +1,4 @@
-// What pages compute before they show it. Run with: node --test Tests/Edges/ConsoleTests/site/
+// What pages compute before they show it. Run with: node --test Tests/Web/ConsoleTests/site/
 
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
@@ -9,17 +9,17 @@ import {
     duration,
     shortCount,
     total,
-} from '../../../../Sources/Edges/Console/Site/assets/figures.mjs';
-import { parseModel } from '../../../../Sources/Edges/Console/Site/assets/diagram/model.mjs';
-import { expectedWord } from '../../../../Sources/Edges/Console/Site/assets/pages/bulk.mjs';
-import { byCause, messagePattern } from '../../../../Sources/Edges/Console/Site/assets/pages/causes.mjs';
-import { commonElements } from '../../../../Sources/Edges/Console/Site/assets/pages/changes.mjs';
-import { affected } from '../../../../Sources/Edges/Console/Site/assets/pages/incidents.mjs';
-import { isAllSelected } from '../../../../Sources/Edges/Console/Site/assets/pages/instances.mjs';
-import { instanceFilter } from '../../../../Sources/Edges/Console/Site/assets/pages/selection.mjs';
-import { kindOf, typedObject } from '../../../../Sources/Edges/Console/Site/assets/pages/variables.mjs';
-import { linkTo, linkWith, parseRoute } from '../../../../Sources/Edges/Console/Site/assets/route.mjs';
-import { chooseLanguage, t } from '../../../../Sources/Edges/Console/Site/assets/text.mjs';
+} from '../../../../Sources/Web/Console/Site/assets/figures.mjs';
+import { parseModel } from '../../../../Sources/Web/Console/Site/assets/diagram/model.mjs';
+import { expectedWord } from '../../../../Sources/Web/Console/Site/assets/pages/bulk.mjs';
+import { byCause, messagePattern } from '../../../../Sources/Web/Console/Site/assets/pages/causes.mjs';
+import { commonElements } from '../../../../Sources/Web/Console/Site/assets/pages/changes.mjs';
+import { affected } from '../../../../Sources/Web/Console/Site/assets/pages/incidents.mjs';
+import { isAllSelected } from '../../../../Sources/Web/Console/Site/assets/pages/instances.mjs';
+import { instanceFilter } from '../../../../Sources/Web/Console/Site/assets/pages/selection.mjs';
+import { kindOf, typedObject } from '../../../../Sources/Web/Console/Site/assets/pages/variables.mjs';
+import { linkTo, linkWith, parseRoute } from '../../../../Sources/Web/Console/Site/assets/route.mjs';
+import { chooseLanguage, t } from '../../../../Sources/Web/Console/Site/assets/text.mjs';
 
 afterEach(() => chooseLanguage(['en']));
 

@@ -1,16 +1,16 @@
-// How the console asks and tells, without a server. Run with: node --test Tests/Edges/ConsoleTests/site/
+// How the console asks and tells, without a server. Run with: node --test Tests/Web/ConsoleTests/site/
 
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 
-import { Problem, Reader, command, query } from '../../../../Sources/Edges/Console/Site/assets/api.mjs';
-import { Console } from '../../../../Sources/Edges/Console/Site/assets/console.mjs';
-import { frame } from '../../../../Sources/Edges/Console/Site/assets/frame.mjs';
-import { markup } from '../../../../Sources/Edges/Console/Site/assets/element.mjs';
-import { serialized, spread, typedJSON } from '../../../../Sources/Edges/Console/Site/assets/json.mjs';
-import { watch } from '../../../../Sources/Edges/Console/Site/assets/live.mjs';
-import { askToMigrate } from '../../../../Sources/Edges/Console/Site/assets/pages/changes.mjs';
-import { variables } from '../../../../Sources/Edges/Console/Site/assets/pages/variables.mjs';
+import { Problem, Reader, command, query } from '../../../../Sources/Web/Console/Site/assets/api.mjs';
+import { Console } from '../../../../Sources/Web/Console/Site/assets/console.mjs';
+import { frame } from '../../../../Sources/Web/Console/Site/assets/frame.mjs';
+import { markup } from '../../../../Sources/Web/Console/Site/assets/element.mjs';
+import { serialized, spread, typedJSON } from '../../../../Sources/Web/Console/Site/assets/json.mjs';
+import { watch } from '../../../../Sources/Web/Console/Site/assets/live.mjs';
+import { askToMigrate } from '../../../../Sources/Web/Console/Site/assets/pages/changes.mjs';
+import { variables } from '../../../../Sources/Web/Console/Site/assets/pages/variables.mjs';
 
 const { fetch } = globalThis;
 afterEach(() => {

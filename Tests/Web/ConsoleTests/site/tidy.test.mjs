@@ -1,13 +1,13 @@
-// Rules for the files of the site that a machine can check. Run with: node --test Tests/Edges/ConsoleTests/site/
+// Rules for the files of the site that a machine can check. Run with: node --test Tests/Web/ConsoleTests/site/
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { fetchPage, pageNamed, pageNames } from '../../../../Sources/Edges/Console/Site/assets/pages.mjs';
-import { languages, texts } from '../../../../Sources/Edges/Console/Site/assets/text.mjs';
+import { fetchPage, pageNamed, pageNames } from '../../../../Sources/Web/Console/Site/assets/pages.mjs';
+import { languages, texts } from '../../../../Sources/Web/Console/Site/assets/text.mjs';
 
-const site = new URL('../../../../Sources/Edges/Console/Site/', import.meta.url);
+const site = new URL('../../../../Sources/Web/Console/Site/', import.meta.url);
 const files = readdirSync(site, { recursive: true, withFileTypes: true })
     .filter(entry => entry.isFile())
     .map(entry => new URL(`${entry.name}`, `file://${entry.parentPath ?? entry.path}/`));
@@ -68,10 +68,10 @@ test('every page has its module', async () => {
 });
 
 test('the binary has every file', () => {
-    const table = read(new URL('../../../CLibraries/CConsoleSite/files.c', site));
+    const table = read(new URL('../../../Web/CConsoleSite/files.c', site));
     for (const file of files) {
         const path = file.pathname.split(/\/Site\/+/).at(-1);
-        const row = `{"${path}", (const unsigned char[]){\n#embed "../../Edges/Console/Site/${path}"\n`;
+        const row = `{"${path}", (const unsigned char[]){\n#embed "../Console/Site/${path}"\n`;
         assert.ok(table.includes(row), `CConsoleSite/files.c needs a row for ${path}`);
     }
 });

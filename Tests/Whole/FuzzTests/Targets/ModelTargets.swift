@@ -36,7 +36,7 @@ extension FuzzTarget {
         let here = URL(filePath: #filePath).resolvingSymlinksInPath()
         let root = (0..<5).reduce(here) { url, _ in url.deletingLastPathComponent() }
         let folders = [
-            "Tests/Edges/BPMNParsingTests/Models", "Tests/Modules/ProcessEngineTests/Models", "docs/examples",
+            "Tests/Features/BPMNParsingTests/Models", "Tests/Features/ProcessEngineTests/Models", "docs/examples",
         ]
         return folders.flatMap { folder -> [[UInt8]] in
             let base = root.appending(path: folder)
