@@ -305,24 +305,37 @@ let targets: [Target] = [
 
     // MARK: Features
 
+    .library("Features/Alarms", named: "AlarmsFeature", uses: ["Alarms", "FeatureKit", "StateMachine"]),
     .library(
         "Features/Alarms/Channels",
         uses: ["Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON", subprocess, systemPackage]
     ),
     .library("Features/Alarms/Health", uses: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"]),
     .library("Features/Alarms/Model", named: "Alarms", uses: ["Identifiers", "Records", "StateMachine"]),
+    .library("Features/Backup", named: "BackupFeature", uses: ["FeatureKit"]),
+    .library("Features/Bundles", named: "BundlesFeature", uses: ["FeatureKit"]),
     .library("Features/Bundles/Model", named: "Bundles", uses: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", yams]),
+    .library(
+        "Features/ClusterAdmin",
+        named: "ClusterAdminFeature",
+        uses: ["ClusterState", "FeatureKit", "StateMachine"]
+    ),
+    .library("Features/FeatureKit", uses: ["StateMachine"]),
+    .library("Features/Fleet", named: "FleetFeature", uses: ["FeatureKit"]),
     .library("Features/Fleet/Model", named: "Fleet", uses: ["JSON", httpClient, nioCore, nioHTTP1, nioSSL]),
+    .library("Features/Identity", named: "IdentityFeature", uses: ["FeatureKit", "Identity", "StateMachine"]),
     .library(
         "Features/Identity/Model",
         named: "Identity",
         uses: ["Hashing", "Identifiers", "Records", "StateMachine"]
     ),
+    .library("Features/Objects", named: "ObjectsFeature", uses: ["FeatureKit", "Objects", "StateMachine"]),
     .library(
         "Features/Objects/Model",
         named: "Objects",
         uses: ["Hashing", "Identifiers", "JSON", "Records", "StateMachine"]
     ),
+    .library("Features/Processes", named: "ProcessesFeature", uses: ["FeatureKit", "ProcessEngine", "StateMachine"]),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "CExpat", "FEEL"]),
     .library(
         "Features/Processes/Model",
@@ -330,11 +343,13 @@ let targets: [Target] = [
         .hot,
         uses: ["BPMNModel", "FEEL", "Identifiers", "JSON", "Records", "StateMachine"]
     ),
+    .library("Features/Runners", named: "RunnersFeature", uses: ["FeatureKit", "Runners", "StateMachine"]),
     .library(
         "Features/Runners/Model",
         named: "Runners",
         uses: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"]
     ),
+    .library("Features/Schedules", named: "SchedulesFeature", uses: ["FeatureKit", "Schedules", "StateMachine"]),
     .library(
         "Features/Schedules/DropFolders",
         uses: ["Gateway", "Hashing", "Outcomes", "Schedules", "StateMachine", logging]
@@ -382,6 +397,13 @@ let targets: [Target] = [
         "Tools/Drills",
         .cold,
         uses: ["JSON", "Linearizability", "ProcessKit", "Randomness", argumentParser, yams]
+    ),
+    .library(
+        "Tools/InstalledFeatures",
+        uses: [
+            "AlarmsFeature", "BackupFeature", "BundlesFeature", "ClusterAdminFeature", "FeatureKit", "FleetFeature",
+            "IdentityFeature", "ObjectsFeature", "ProcessesFeature", "RunnersFeature", "SchedulesFeature",
+        ]
     ),
     .library(
         "Tools/InstalledModules",

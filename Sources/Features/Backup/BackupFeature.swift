@@ -1,0 +1,6 @@
+package import FeatureKit
+
+/// Backups, restores and recovery from a lost majority.
+package struct BackupFeature: Feature {
+    package init() {}
+}

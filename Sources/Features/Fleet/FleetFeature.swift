@@ -1,0 +1,6 @@
+package import FeatureKit
+
+/// Other clusters that administrators reach through this one.
+package struct FleetFeature: Feature {
+    package init() {}
+}

@@ -1,0 +1,25 @@
+import AlarmsFeature
+import BackupFeature
+import BundlesFeature
+import ClusterAdminFeature
+package import FeatureKit
+import FleetFeature
+import IdentityFeature
+import ObjectsFeature
+import ProcessesFeature
+import RunnersFeature
+import SchedulesFeature
+
+/// The one list of features. Within a group, their scheduled work runs in this order.
+package let installedFeatures: [any Feature] = [
+    ProcessesFeature(),
+    ClusterAdminFeature(),
+    AlarmsFeature(),
+    IdentityFeature(),
+    RunnersFeature(),
+    SchedulesFeature(),
+    ObjectsFeature(),
+    BundlesFeature(),
+    BackupFeature(),
+    FleetFeature(),
+]
