@@ -1,0 +1,12 @@
+/// What a node and its features offer, by type. A service is found under the type that it was registered as, which is
+/// usually a protocol: `services[(any BlobGateway).self]`.
+package struct Services: Sendable {
+    private var byType: [ObjectIdentifier: any Sendable] = [:]
+
+    package init() {}
+
+    package subscript<Service: Sendable>(type: Service.Type) -> Service? {
+        get { byType[ObjectIdentifier(type)].flatMap { $0 as? Service } }
+        set { byType[ObjectIdentifier(type)] = newValue.map { $0 as any Sendable } }
+    }
+}
