@@ -6,7 +6,7 @@ package import Logging
 import NIOCore
 import Synchronization
 
-/// Checks the tokens of an OpenID Connect provider (decision 116). Its keys are fetched when they are first needed, so
+/// Checks the tokens of an OpenID Connect provider. Its keys are fetched when they are first needed, so
 /// a provider that is away does not keep a node from starting.
 package final class IdentityProvider: Sendable {
     package struct Settings: Sendable {
@@ -26,7 +26,7 @@ package final class IdentityProvider: Sendable {
     }
 
     private struct State {
-        var keys: [SigningKey.Verifier] = []
+        var keys: [SigningKey] = []
         var lastFetch: (time: ContinuousClock.Instant, task: Task<Void, Never>)?
         /// Tokens whose signatures were right, by digest.
         var verified: [String: ProviderClaims] = [:]
@@ -68,7 +68,7 @@ package final class IdentityProvider: Sendable {
         guard isSigned else { throw .invalid("it is not signed with a key of the issuer") }
         state.withLock { state in
             if state.verified.count >= Self.verifiedLimit { state.verified = [:] }
-            if state.keys.map(\.key) == keys.map(\.key) { state.verified[digest] = claims }
+            if state.keys == keys { state.verified[digest] = claims }
         }
         return claims
     }
@@ -85,13 +85,10 @@ package final class IdentityProvider: Sendable {
     /// If it fails, the keys that are known stay in use.
     private func loadKeys() async {
         do {
-            var keys: [SigningKey.Verifier] = []
-            for key in SigningKey.all(in: try await keyDocument()) {
-                if let verifier = await key.verifier() { keys.append(verifier) }
-            }
+            let keys = SigningKey.all(in: try await keyDocument())
             guard !keys.isEmpty else { throw ProviderFailure.invalid("the key set has no usable key for signatures") }
             state.withLock { state in
-                if state.keys.map(\.key) != keys.map(\.key) { (state.keys, state.verified) = (keys, [:]) }
+                if state.keys != keys { (state.keys, state.verified) = (keys, [:]) }
             }
         } catch {
             logger.error("cannot load the keys of the identity provider", metadata: ["error": "\(error)"])

@@ -1,17 +1,14 @@
 import Foundation
 import JSON
-import JWTKit
 
 /// A public key of an identity provider (RFC 7517), for one algorithm. The key decides what it is used with, never the
 /// token: `none` and the HMACs are in no key's list.
 struct SigningKey: Hashable, Sendable {
     let id: String?
-    /// The key as JWTKit reads it, with its algorithm and its public members alone.
-    private let document: String
+    let algorithm: String
+    private let key: PublicKey
 
     private static let keyLimit = 64
-    /// In base 64: moduli of up to 8,192 bits and exponents of up to 64, which bounds the time of a check.
-    private static let memberLimits = [("n", 1_368), ("e", 11), ("crv", 16), ("x", 88), ("y", 88)]
 
     /// The keys of a set that are meant for signatures; all others are passed over.
     static func all(in document: [UInt8]) -> [SigningKey] {
@@ -35,38 +32,31 @@ struct SigningKey: Hashable, Sendable {
         return possible.filter { key["alg"]?.stringValue ?? $0 == $0 }
     }
 
-    private init?(_ key: JSONObject, algorithm: String) {
-        var writer = JSONWriter()
-        writer.beginObject()
-        var members = [("kid", "key"), ("alg", algorithm), ("kty", key["kty"]?.stringValue ?? "")]
-        for (name, limit) in Self.memberLimits {
-            guard let text = key[name]?.stringValue else { continue }
-            guard (1...limit).contains(text.utf8.count) else { return nil }
-            members.append((name, text))
+    /// Fails for an invalid key, and for an RSA key of fewer than 2,048 bits.
+    private init?(_ members: JSONObject, algorithm: String) {
+        func bytes(_ name: String) -> [UInt8] {
+            // Some providers pad these values or use the standard alphabet, although RFC 7518 allows neither.
+            let text = (members[name]?.stringValue ?? "").replacing("+", with: "-").replacing("/", with: "_")
+            return Base64URL.decode(text.prefix { $0 != "=" }) ?? []
         }
-        for (name, text) in members {
-            writer.key(name)
-            writer.string(text)
-        }
-        writer.endObject()
-        id = key["kid"]?.stringValue
-        document = String(decoding: writer.bytes, as: UTF8.self)
+        let key: PublicKey? =
+            switch algorithm {
+            case "ES256": PublicKey(curve: .p256, x: bytes("x"), y: bytes("y"))
+            case "ES384": PublicKey(curve: .p384, x: bytes("x"), y: bytes("y"))
+            case "ES512": PublicKey(curve: .p521, x: bytes("x"), y: bytes("y"))
+            case "EdDSA": PublicKey(ed25519: bytes("x"))
+            default: PublicKey(modulus: bytes("n"), exponent: bytes("e"))
+            }
+        guard let key else { return nil }
+        self.id = members["kid"]?.stringValue
+        self.algorithm = algorithm
+        self.key = key
     }
 
-    /// - Returns: nil if it is no valid key, or an RSA key of fewer than 2,048 bits.
-    func verifier() async -> Verifier? {
-        let algorithm = try? await JWTKeyCollection().add(jwk: JWK(json: document)).getKey()
-        return algorithm.map { Verifier(key: self, algorithm: $0) }
-    }
-
-    /// Checks signatures with one key.
-    struct Verifier: Sendable {
-        let key: SigningKey
-        fileprivate let algorithm: any JWTAlgorithm
-
-        func verifies(_ signature: [UInt8], of message: [UInt8], algorithm name: String) -> Bool {
-            algorithm.name == name && (try? algorithm.verify(signature, signs: message)) == true
-        }
+    func verifies(_ signature: [UInt8], of message: [UInt8], algorithm name: String) -> Bool {
+        guard name == algorithm else { return false }
+        let digest = algorithm == "EdDSA" ? nil : "SHA\(algorithm.suffix(3))"
+        return key.verifies(signature, of: message, digest: digest, usesPSS: algorithm.hasPrefix("PS"))
     }
 }
 

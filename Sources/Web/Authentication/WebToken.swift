@@ -27,11 +27,11 @@ struct WebToken: Sendable {
         self.signature = signature
     }
 
-    func isSigned(by keys: [SigningKey.Verifier]) -> Bool {
+    func isSigned(by keys: [SigningKey]) -> Bool {
         keys.contains { mayBeSigned(by: $0) && $0.verifies(signature, of: signed, algorithm: algorithm) }
     }
 
-    func mayBeSigned(by verifier: SigningKey.Verifier) -> Bool { keyID == nil || verifier.key.id == keyID }
+    func mayBeSigned(by key: SigningKey) -> Bool { keyID == nil || key.id == keyID }
 }
 
 /// What an identity provider says about whoever shows one of its tokens.

@@ -1,8 +1,5 @@
 package import Gateway
-import HummingbirdCore
 package import Logging
-import NIOCore
-import NIOPosix
 package import ServiceLifecycle
 
 /// Camunda 8's REST API, what operators ask of a node, and the console, over HTTP/1.1 and HTTP/2.
@@ -44,30 +41,7 @@ package enum HTTPAPI {
             responder: APIResponder(table: RouteTable(routes), backend: backend, logger: logger),
             limits: limits
         )
-        // Beyond the seats: those who were cut off take a moment to go.
-        let available = MaximumAvailableConnections(limits.connectionCount + 64, logger: logger)
-        let onRunning = { @Sendable (channel: any Channel) in
-            await onServerRunning(channel.localAddress?.port ?? configuration.port)
-        }
-        if let socket = configuration.inheritedSocket {
-            return InheritedServer(
-                socket: socket,
-                connections: connections,
-                available: available,
-                onRunning: onRunning,
-                logger: logger
-            )
-        }
-        return Server(
-            childChannelSetup: connections,
-            configuration: ServerConfiguration(
-                address: .hostname(configuration.host, port: configuration.port),
-                availableConnectionsDelegate: available
-            ),
-            onServerRunning: onRunning,
-            eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
-            logger: logger
-        )
+        return HTTPListener(configuration: configuration, connections: connections, onListening: onServerRunning)
     }
 
     /// All operations, each with what it needs.

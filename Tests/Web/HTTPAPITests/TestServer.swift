@@ -1,5 +1,4 @@
 import HTTPTypes
-import HummingbirdTesting
 import JSON
 import Logging
 import NIOCore
@@ -116,38 +115,6 @@ struct RawConnection {
     func occurrences(of part: String) -> Int { self.text.ranges(of: part).count }
 }
 
-/// Sends requests one after the other over one connection.
-struct APIClient: Sendable {
-    let server: TestServer
-    private let http: TestClient
-
-    fileprivate init(server: TestServer, http: TestClient) {
-        self.server = server
-        self.http = http
-    }
-
-    func send(
-        _ method: String,
-        _ path: String,
-        _ body: String? = nil,
-        headers: HTTPFields = [.contentType: "application/json"]
-    ) async throws -> Reply {
-        try await self.send(method, path, bytes: body.map { Array($0.utf8) }, headers: headers)
-    }
-
-    func send(_ method: String, _ path: String, bytes: [UInt8]?, headers: HTTPFields) async throws -> Reply {
-        let method = try #require(HTTPRequest.Method(rawValue: method))
-        let body = bytes.map { ByteBuffer(bytes: $0) }
-        let request = TestClient.Request(path, method: method, authority: "localhost", headers: headers, body: body)
-        let response = try await self.http.execute(request)
-        return Reply(
-            status: response.status.code,
-            headers: response.headers,
-            body: response.body.map { Array(buffer: $0) } ?? []
-        )
-    }
-}
-
 /// Serves the API to one client.
 func withAPI(
     _ gateway: ScriptedGateway,
@@ -155,9 +122,9 @@ func withAPI(
     _ test: @escaping @Sendable (APIClient) async throws -> Void
 ) async throws {
     try await TestServer.run(gateway, limits: limits) { server async throws in
-        try await TestClient.withClient(host: "127.0.0.1", port: server.port) { http async throws in
-            try await test(APIClient(server: server, http: http))
-        }
+        let client = try await APIClient(server: server)
+        defer { client.close() }
+        try await test(client)
     }
 }
 

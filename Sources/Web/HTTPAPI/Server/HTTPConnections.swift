@@ -1,14 +1,12 @@
-import HummingbirdCore
-import Logging
 import NIOCore
 import NIOHTTP1
 import NIOHTTP2
 import NIOSSL
 
-/// Sets up each connection that Hummingbird's server accepts, and waits for its end.
-final class HTTPConnections: ServerChildChannel {
+/// Sets up each connection that the server accepts, and waits for its end.
+final class HTTPConnections: Sendable {
     /// One connection.
-    struct Value: ServerChildChannelValue {
+    struct Value: Sendable {
         let channel: any Channel
         /// Nil for one that was turned away.
         fileprivate let client: ClientPresence?
@@ -34,7 +32,7 @@ final class HTTPConnections: ServerChildChannel {
         self.seats = Seats(total: limits.connectionCount, perAddress: limits.connectionsPerAddress)
     }
 
-    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
+    func setup(channel: any Channel) -> EventLoopFuture<Value> {
         channel.eventLoop.makeCompletedFuture {
             guard let (client, ended) = try self.seat(channel, of: Peer(channel.remoteAddress)) else {
                 return Value(channel: channel, client: nil, ended: channel.closeFuture)
@@ -52,7 +50,7 @@ final class HTTPConnections: ServerChildChannel {
         }
     }
 
-    func handle(value: Value, logger: Logger) async {
+    func handle(value: Value) async {
         await withTaskCancellationHandler {
             // It never fails.
             try? await value.ended.get()
@@ -98,7 +96,6 @@ final class HTTPConnections: ServerChildChannel {
         try channel.pipeline.syncOperations.addHandler(self.handler(client, ended, isStream: false))
     }
 
-    /// See decision 111.
     private func serveHTTP2(_ channel: any Channel, _ client: ClientPresence, _ ended: EventLoopPromise<Void>) throws {
         var connection = NIOHTTP2Handler.ConnectionConfiguration()
         connection.initialSettings = [

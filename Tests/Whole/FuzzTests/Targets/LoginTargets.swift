@@ -3,17 +3,8 @@ import Identifiers
 import Identity
 import Records
 import StateMachine
-import Synchronization
 
 @testable import Authentication
-
-/// Runs each job of a task on a new thread.
-private final class ThreadExecutor: TaskExecutor {
-    func enqueue(_ job: consuming ExecutorJob) {
-        let job = UnownedJob(job)
-        Thread.detachNewThread { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
-    }
-}
 
 extension FuzzTarget {
     static let loginTargets = [identityChanges, providerTokens]
@@ -77,23 +68,8 @@ extension FuzzTarget {
             var settings = IdentityProvider.Settings(issuer: "i", audience: "a")
             settings.groupsClaim = "$.r.g"
             _ = try? ProviderClaims(token, digest: "", settings).isValid(at: 0)
-            let keys = verifiers(of: SigningKey.all(in: Array(lines[0])))
+            let keys = SigningKey.all(in: Array(lines[0]))
             return token.isSigned(by: keys) ? "a signature that nobody made" : nil
         }
     )
-
-    /// A target cannot wait for a task. This one has threads of its own: those of all tasks may be waiting here.
-    private static func verifiers(of keys: [SigningKey]) -> [SigningKey.Verifier] {
-        guard !keys.isEmpty else { return [] }
-        let made = Mutex<[SigningKey.Verifier]>([])
-        let done = DispatchSemaphore(value: 0)
-        Task(executorPreference: ThreadExecutor()) {
-            for key in keys {
-                if let verifier = await key.verifier() { made.withLock { $0.append(verifier) } }
-            }
-            done.signal()
-        }
-        done.wait()
-        return made.withLock { $0 }
-    }
 }
