@@ -18,7 +18,7 @@ expectations:
   detection: 15s
   recovery: {max: 5s}
   alarms:
-    - log: "site-lost:site-main"
+    - metric: 'thalweg_alarm{kind="site-lost",source="site-main"}'
   finishAll: 90s
 short:
   duration: 6s

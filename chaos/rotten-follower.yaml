@@ -29,7 +29,7 @@ expectations:
   digestsEqual: true
   finishAll: 90s
   alarms:
-    - log: the state is wrong
+    - metric: thalweg_state_damages_total
     - metric: thalweg_state_repairs_total
 short:
   duration: 15s

@@ -21,7 +21,7 @@ expectations:
   detection: 2s
   recovery: {max: 2s}
   alarms:
-    - log: "site-lost:site-north"
+    - metric: 'thalweg_alarm{kind="site-lost",source="site-north"}'
   finishAll: 90s
 short:
   duration: 6s

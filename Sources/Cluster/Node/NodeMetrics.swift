@@ -65,6 +65,14 @@ enum NodeMetrics {
         Metric(name: "thalweg_state_repairs_total", kind: "counter", help: "How often the state was replaced.") {
             $0.repairs
         },
+        Metric(
+            name: "thalweg_state_divergences_total",
+            kind: "counter",
+            help: "How often the state differed from another member's."
+        ) { $0.statistics.divergences },
+        Metric(name: "thalweg_consensus_alarms_total", kind: "counter", help: "Violations of Raft's invariants.") {
+            $0.statistics.consensusAlarms
+        },
         Metric(name: "thalweg_batches_total", kind: "counter", help: "Committed batches.") { $0.statistics.batches },
         Metric(name: "thalweg_commands_total", kind: "counter", help: "Executed commands.") { $0.statistics.commands },
         Metric(name: "thalweg_rejections_total", kind: "counter", help: "Refused commands.") {

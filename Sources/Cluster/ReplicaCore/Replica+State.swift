@@ -164,6 +164,7 @@ extension Replica {
                 isSplit = false
             case .outvoted where raft.role == .leader && has(.leaderDigestIsTruth): break
             case .outvoted(let index, let others):
+                statistics.divergences += 1
                 noteDamage(
                     "at entry \(index) a majority of the members (\(others.map { "\($0)" }.joined(separator: ", "))) "
                         + "has another state",
@@ -172,10 +173,12 @@ extension Replica {
                 )
             case .mustVoid(let index): proposeVoid(index)
             case .doubted(let index):
+                statistics.divergences += 1
                 actions.append(
                     .report(.stateDoubted("at entry \(index) the members' states differ, and not enough have answered"))
                 )
             case .split(let index):
+                statistics.divergences += 1
                 isSplit = true
                 actions.append(
                     .report(

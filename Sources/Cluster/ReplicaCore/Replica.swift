@@ -475,6 +475,7 @@ package final class Replica {
 
     func handle(_ ready: Ready) throws {
         send(ready.messages)
+        statistics.consensusAlarms += UInt64(ready.alarms.count)
         for alarm in ready.alarms { actions.append(.report(.raftAlarm("\(alarm)"))) }
         note(reads: ready.readStates, failed: ready.failedReads)
         if let work = ready.storageAppend { actions.append(.persist(work)) }

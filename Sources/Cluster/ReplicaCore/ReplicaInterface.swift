@@ -229,6 +229,10 @@ package struct ReplicaStatistics: Hashable, Sendable {
     package var events: UInt64 = 0
     package var eventBytes: UInt64 = 0
     package var counts = EventCounts()
+    /// How often a comparison showed that this replica's state differs from another member's.
+    package var divergences: UInt64 = 0
+    /// How often the consensus core saw something that Raft rules out.
+    package var consensusAlarms: UInt64 = 0
 
     package init() {}
 

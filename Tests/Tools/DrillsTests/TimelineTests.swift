@@ -88,4 +88,22 @@ import Testing
     func `metrics above zero are seen`(_ text: String, _ isSeen: Bool) {
         #expect(MetricWatch.isAboveZero("thalweg_alarm", in: text) == isSeen)
     }
+
+    @Test func `labels select among the series of a metric`() {
+        let text = """
+            thalweg_alarm{kind="node-down",source="node-1"} 1
+            thalweg_alarm{kind="node-down",source="node 2"} 1
+            thalweg_alarm{kind="site-lost",source="site-north"} 1
+            """
+
+        #expect(MetricWatch.sum(of: MetricWatch.alarm(ofKind: "node-down"), in: text) == 2)
+        #expect(MetricWatch.isAboveZero(#"thalweg_alarm{source="site-north",kind="site-lost"}"#, in: text))
+        #expect(!MetricWatch.isAboveZero(#"thalweg_alarm{kind="site-lost",source="node-1"}"#, in: text))
+    }
+
+    @Test func `only faults of the disks excuse damage, and only a changed state a divergence`() {
+        #expect(ForbiddenMetric.all(under: [.kill, .cut]) == ForbiddenMetric.allCases)
+        #expect(ForbiddenMetric.all(under: [.kill, .flipBits]) == [.consensusAlarms, .divergences])
+        #expect(ForbiddenMetric.all(under: [.rotState]) == [.consensusAlarms])
+    }
 }

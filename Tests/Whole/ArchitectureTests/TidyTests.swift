@@ -44,21 +44,10 @@ import Testing
         // On Linux a semaphore of Dispatch goes by it whatever kind of time it is given.
         let banned = ["NSCondition", "wallTimeout", "wallDeadline", ".wait(timeout:", "sem_timedwait"]
         for file in try Project.files(in: "Sources") {
-            guard file.target == "thalweg" || !["Tools", "Kits"].contains(file.room) else { continue }
+            guard file.target == "thalweg" || !["Tools", "TestKits"].contains(file.layer) else { continue }
             let waits = file.lines.filter { line in banned.contains { line.contains($0) } }
             #expect(waits.isEmpty, "\(file.path): use MonotonicCondition or MonotonicSemaphore")
         }
-    }
-
-    @Test func `what drills must not find in a log is something that a server can say`() throws {
-        let files = try Project.files(in: "Sources")
-        let signs = try #require(files.first { $0.path.hasSuffix("/LogSign.swift") }).lines
-            .filter { $0.contains(" case ") }.map { "\($0.split(separator: "\"")[1])" }
-        let texts = files.filter { !["Tools", "Kits"].contains($0.room) && !$0.path.contains("Planted") }
-            .flatMap(\.lines).filter { $0.contains("\"") && !$0.contains("//") }
-
-        #expect(!signs.isEmpty)
-        for sign in signs { #expect(texts.contains { $0.contains(sign) }, "no server says '\(sign)'") }
     }
 
     @Test func `files are named after what is in them`() throws {

@@ -54,30 +54,39 @@ struct ComparisonTests {
     }
 
     @Test
-    func `a state that differed and was repaired leaves words in the log that fail a drill`() async throws {
+    func `a state that differed and was repaired leaves a counter that fails a drill`() async throws {
         try await TestCluster.with { cluster in
             // given
-            func findings() -> [Finding] {
-                LogSign.contradictions(in: (1...3).map { cluster[$0].log.split(separator: "\n") }, under: [.stop])
+            func metrics(_ node: Int) async -> String {
+                String(decoding: (try? await cluster[node].send(.get("/metrics")).body) ?? [], as: UTF8.self)
+            }
+            func findings() async -> [String] {
+                let texts = await [metrics(1), metrics(2), metrics(3)]
+                return ForbiddenMetric.findings(under: [.stop]) { name in
+                    texts.indices.filter { MetricWatch.isAboveZero(name, in: texts[$0]) }
+                }.map(\.text)
             }
             try await cluster.start(1, 2, 3)
             try await cluster[1].deploy(Locations.example("timer"))
             _ = try await cluster[1].create("timer", variables: #"{"delay":"PT1H","note":"sound"}"#)
             // This search waits until the node has saved the variable.
             try await cluster[3].call(.post("/v2/variables/search"))
+            #expect(await findings().isEmpty)
+            let healthy = await metrics(3)
+            // A counter that no server shows would let every drill pass.
+            for metric in ForbiddenMetric.allCases { #expect(healthy.contains("\n\(metric.rawValue)")) }
             _ = try await cluster[3].stop()
-            #expect(findings().isEmpty)
 
             // when
             try Self.change(cluster[3].data)
             try await onOwnThread { try cluster[3].launch() }
             _ = try await eventually("a repair", within: .seconds(60)) {
                 _ = try? await cluster[1].send(.post("/v2/messages/publication", #"{"name":"m","timeToLive":1}"#))
-                return cluster[3].log.contains("has taken the place of the damaged one") ? true : nil
+                return MetricWatch.isAboveZero("thalweg_state_repairs_total", in: await metrics(3)) ? true : nil
             }
 
             // then
-            #expect(findings().contains { $0.text.hasPrefix("node 3 says") })
+            #expect(await findings().contains("node 3 reported thalweg_state_divergences_total above 0"))
         }
     }
 

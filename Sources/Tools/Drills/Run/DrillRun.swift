@@ -71,7 +71,7 @@ final class DrillRun: Sendable {
         record.network = self.stage.network.summary
         record.nodeNames = (0..<self.cluster.count).map { "node \($0 + 1)" }
         let helpers = ThreadGroup()
-        let metrics = MetricWatch(self.scenario.expectations.alarms, self.cluster.addresses)
+        let metrics = MetricWatch(self.scenario, self.cluster.addresses)
         let helpersEnd = Latch()
         helpers.start("metrics") { metrics.run(isOver: helpersEnd) }
         if !self.stage.isForeign {
@@ -265,14 +265,17 @@ final class DrillRun: Sendable {
         record.findings += contents.violations.prefix(100).map { Finding(.wrong, $0) }
         for (name, records) in shown { record.findings += Audit(ledger: contents).findings(records, on: name) }
         record.findings += self.ballastFindings()
-        record.falseAlarms = self.falseAlarms()
         record.findings += Audit.differences(shown)
-        let logs = (0..<self.cluster.count).map(self.logLines)
-        record.findings += LogSign.contradictions(in: logs, under: self.scenario.faults.map(\.kind))
         let history = self.recorder.history
         record.registerOperations = history.operations.count
         if !history.operations.isEmpty { record.registers = RegisterCheck.verdict(history) }
         record.digests = self.digests()
+        metrics.sample()
+        // The counters of a cluster that was running already may have risen long before the drill.
+        if !self.stage.isForeign {
+            record.findings += ForbiddenMetric.findings(under: self.scenario.faults.map(\.kind), nodes: metrics.nodes)
+        }
+        record.falseAlarms = self.falseAlarms(metrics)
         record.absentNodes = self.cluster.count - self.cluster.present.count
         record.alarms = self.alarms(metrics)
         record.quorum = self.quorumChecks.all
@@ -292,15 +295,11 @@ final class DrillRun: Sendable {
         }
     }
 
-    private func logLines(_ node: Int) -> [Substring] {
-        (Files.text(self.cluster.logPath(node)) ?? "").split(separator: "\n")
-    }
-
-    /// Every node logs every alarm, also those that it raised without a quorum.
-    private func falseAlarms() -> [String] {
-        let lines = (0..<self.cluster.count).flatMap(self.logLines).filter { $0.contains(LogSign.alarm.rawValue) }
-        let kinds = self.scenario.expectations.noAlarms
-        return lines.filter { line in kinds.contains { line.contains("\($0):") } }.map { String($0.prefix(300)) }
+    /// Every node shows every alarm, also those that it raised without a quorum.
+    private func falseAlarms(_ metrics: MetricWatch) -> [String] {
+        self.scenario.expectations.noAlarms.flatMap { kind in
+            metrics.nodes(showing: MetricWatch.alarm(ofKind: kind)).map { "node \($0 + 1) showed the alarm \(kind)" }
+        }
     }
 
     /// What each node's state comes to, once all tell of the same entry, and that is behind all that the load did.
@@ -315,7 +314,8 @@ final class DrillRun: Sendable {
     private func alarms(_ metrics: MetricWatch) -> [FaultRecord.Proof] {
         self.scenario.expectations.alarms.map { sign in
             switch sign {
-            case .metric(let name): return FaultRecord.Proof("\(sign)", holds: metrics.hasSeen(name))
+            case .metric(let selector):
+                return FaultRecord.Proof("\(sign)", holds: !metrics.nodes(showing: selector).isEmpty)
             case .log(let text):
                 let isThere = (0..<self.cluster.count).contains { node in
                     (Files.text(self.cluster.logPath(node)) ?? "").contains(text)

@@ -1,50 +1,67 @@
 import ProcessKit
 import Synchronization
 
-/// Looks for metrics above zero for as long as a drill lasts: an alarm that came and went was raised.
+/// Notes which metrics are above zero on which node at any time during a drill. Alarms clear and counters restart with
+/// their node, so one look at the end is not enough.
+///
+/// A metric is selected by its name, optionally with labels: `thalweg_alarm{kind="site-lost"}`.
 final class MetricWatch: Sendable {
-    private let names: [String]
+    private let selectors: [String]
     private let addresses: AddressBook
-    private let seen = Mutex<Set<String>>([])
+    private let seen = Mutex<[String: Set<Int>]>([:])
 
-    init(_ signs: [AlarmSign], _ addresses: AddressBook) {
-        self.names = signs.compactMap { sign in
-            if case .metric(let name) = sign { name } else { nil }
+    init(_ scenario: Scenario, _ addresses: AddressBook) {
+        let expected = scenario.expectations.alarms.compactMap { sign in
+            if case .metric(let selector) = sign { selector } else { nil }
         }
+        self.selectors =
+            expected + scenario.expectations.noAlarms.map(Self.alarm(ofKind:)) + ForbiddenMetric.allCases.map(\.rawValue)
         self.addresses = addresses
     }
 
-    func hasSeen(_ name: String) -> Bool { self.seen.withLock { $0.contains(name) } }
+    static func alarm(ofKind kind: String) -> String { "thalweg_alarm{kind=\"\(kind)\"}" }
+
+    /// The nodes, counted from 0, on which the metric was seen above zero.
+    func nodes(showing selector: String) -> [Int] { self.seen.withLock { $0[selector] ?? [] }.sorted() }
 
     func run(isOver: Latch) {
-        guard !self.names.isEmpty else { return }
         while !isOver.value {
-            for address in self.addresses.all {
-                guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 1) else {
-                    continue
-                }
-                let text = String(decoding: reply.body, as: UTF8.self)
-                for name in self.names where Self.isAboveZero(name, in: text) {
-                    self.seen.withLock { _ = $0.insert(name) }
-                }
-            }
+            self.sample()
             MonotonicClock.sleep(seconds: 0.5)
         }
     }
 
-    /// Whether a metric of this name, with whatever labels, is above zero in the Prometheus text format.
-    static func isAboveZero(_ name: String, in text: String) -> Bool {
-        self.values(of: name, in: text).contains { $0 > 0 }
+    /// Looks at every node that answers.
+    func sample() {
+        for (node, address) in self.addresses.all.enumerated() {
+            guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 1) else { continue }
+            let lines = Self.lines(of: String(decoding: reply.body, as: UTF8.self))
+            for selector in self.selectors where Self.values(of: selector, in: lines).contains(where: { $0 > 0 }) {
+                self.seen.withLock { _ = $0[selector, default: []].insert(node) }
+            }
+        }
     }
 
-    /// What the values of a metric come to over all labels.
-    static func sum(of name: String, in text: String) -> Double { self.values(of: name, in: text).reduce(0, +) }
+    /// Whether any selected series is above zero, in the Prometheus text format.
+    static func isAboveZero(_ selector: String, in text: String) -> Bool {
+        self.values(of: selector, in: self.lines(of: text)).contains { $0 > 0 }
+    }
 
-    private static func values(of name: String, in text: String) -> [Double] {
-        text.split(separator: "\n").compactMap { line in
-            guard line.hasPrefix(name), let value = line.split(separator: " ").last else { return nil }
-            let rest = line.dropFirst(name.count)
-            return rest.hasPrefix("{") || rest.hasPrefix(" ") ? Double(value) : nil
+    /// The sum of the selected series.
+    static func sum(of selector: String, in text: String) -> Double {
+        self.values(of: selector, in: self.lines(of: text)).reduce(0, +)
+    }
+
+    private static func lines(of text: String) -> [Substring] { text.split(separator: "\n") }
+
+    private static func values(of selector: String, in lines: [Substring]) -> [Double] {
+        let parts = selector.split { "{,}".contains($0) }
+        guard let name = parts.first else { return [] }
+        return lines.compactMap { line in
+            guard line.hasPrefix(name), let space = line.lastIndex(of: " ") else { return nil }
+            let series = line[..<space].split { "{,}".contains($0) }
+            guard series.first == name, parts.dropFirst().allSatisfy(series.contains) else { return nil }
+            return Double(line[space...].dropFirst())
         }
     }
 }
