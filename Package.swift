@@ -2,6 +2,9 @@
 import Glibc
 import PackageDescription
 
+/// The test targets that `scripts/test --target` names; nil builds all.
+let chosenTests = Context.environment["THALWEG_TEST_TARGETS"]?.split(separator: " ").map(String.init)
+
 /// How hard the compiler works on a target. Optimising is most of the build time, so it is spent where it pays.
 enum Optimization {
     /// Where servers and simulations spend their time. Optimised in debug builds too, with checks left on, because the
@@ -26,10 +29,9 @@ enum Optimization {
         case .hot:
             // Records are declared in one module and read by generic code in another. Only cross-module optimisation
             // specialises that code, and only for public declarations.
-            return rules + [
-                .unsafeFlags(["-O"], .when(configuration: .debug)),
-                .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
-            ]
+            let release = rules + [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
+            // While working on one feature, compiling quickly counts for more than running quickly.
+            return chosenTests == nil ? release + [.unsafeFlags(["-O"], .when(configuration: .debug))] : release
         case .standard: return rules
         case .cold: return rules + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
         }
@@ -500,7 +502,7 @@ let package = Package(
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
     ],
-    targets: systemLibraries + targets
+    targets: systemLibraries + targets.filter { $0.type != .test || chosenTests?.contains($0.name) != false }
 )
 
 // Only for scripts/fuzz, which says where libFuzzer's runtime is: the decoders that the tests feed too, instrumented,

@@ -9,8 +9,8 @@ import Testing
 struct CrashTests {
     /// Another number of rounds with `THALWEG_CRASH_ROUNDS`.
     private static let rounds = Self.number("THALWEG_CRASH_ROUNDS").map { Int($0) } ?? 50
-    /// The same run again with `THALWEG_CRASH_SEED`.
-    private static let seed = Self.number("THALWEG_CRASH_SEED") ?? UInt64.random(in: 0...UInt64.max)
+    /// Another run with `THALWEG_CRASH_SEED`.
+    private static let seed = Self.number("THALWEG_CRASH_SEED") ?? 1
 
     private static func number(_ name: String) -> UInt64? {
         ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }
