@@ -1,0 +1,73 @@
+import Foundation
+
+/// The project's files and targets, as the architecture tests see them.
+enum Project {
+    static let root = URL(filePath: #filePath).resolvingSymlinksInPath()
+        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+
+    struct Target: Sendable {
+        var name: String
+        /// From the root, like "Sources/Features/Objects/Model".
+        var folder: String
+        /// The targets of ours that the manifest lets it use.
+        var uses: Set<String>
+
+        /// "Base", "Cluster" …
+        var layer: String { String(folder.split(separator: "/")[1]) }
+    }
+
+    struct File: Sendable {
+        var layer: String
+        var target: String
+        var path: String
+        var lines: [Substring]
+    }
+
+    /// The targets that Package.swift declares.
+    static func targets() throws -> [Target] {
+        let manifest = try String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8)
+        return manifest.matches(of: /\n    \.(library|program|clang|system|tests)\(\s*"([^"]+)"([^)]*)\)/).map { match in
+            let (_, kind, folder, rest) = match.output
+            let top = kind == "tests" ? "Tests" : kind == "system" ? "Sources/Base" : "Sources"
+            let name = rest.firstMatch(of: /named: "([^"]+)"/)?.1 ?? folder.split(separator: "/").last ?? ""
+            let uses = rest.firstMatch(of: /uses: \[([^\]]*)\]/)?.1.matches(of: /"([^"]+)"/).map { String($0.1) }
+            return Target(name: String(name), folder: "\(top)/\(folder)", uses: Set(uses ?? []))
+        }
+    }
+
+    static func files(in folder: String) throws -> [File] {
+        let base = root.appending(path: folder).resolvingSymlinksInPath()
+        let found = FileManager.default.enumerator(at: base, includingPropertiesForKeys: nil)?.allObjects ?? []
+        // A feature's folder holds further targets: the longest match owns a file.
+        let targets = try targets().sorted { $0.folder.count > $1.folder.count }
+        // What protoc generates follows rules of its own.
+        let isWritten = { (url: URL) in url.pathExtension == "swift" && !url.path.hasSuffix(".pb.swift") }
+        return try found.compactMap { $0 as? URL }.filter(isWritten).map { url in
+            let parts = url.resolvingSymlinksInPath().pathComponents.dropFirst(base.pathComponents.count)
+            let path = ([folder] + parts).joined(separator: "/")
+            let text = try String(contentsOf: url, encoding: .utf8)
+            return File(
+                layer: parts.first ?? "",
+                target: targets.first { path.hasPrefix("\($0.folder)/") }?.name ?? "",
+                path: path,
+                lines: text.split(separator: "\n", omittingEmptySubsequences: false)
+            )
+        }.sorted { $0.path < $1.path }
+    }
+
+    /// The modules a file imports.
+    static func imports(of file: File) -> [String] {
+        file.lines.compactMap { (line) -> String? in
+            guard line.utf8.count < 80 else { return nil }
+            let words = line.split(separator: " ")
+            guard let position = words.firstIndex(of: "import"), words.count > position + 1 else { return nil }
+            let modifiers: Set<Substring> = [
+                "package", "public", "internal", "private", "fileprivate", "@preconcurrency", "@_exported",
+            ]
+            guard words.prefix(position).allSatisfy({ modifiers.contains($0) }) else { return nil }
+            let kinds: Set<Substring> = ["struct", "class", "enum", "protocol", "func", "typealias", "var", "let"]
+            let name = words.dropFirst(position + 1).first { !kinds.contains($0) } ?? ""
+            return name.split(separator: ".").first.map(String.init)
+        }
+    }
+}
