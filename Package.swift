@@ -247,7 +247,7 @@ let targets: [Target] = [
 
     // MARK: Web
 
-    .library("Web/Authentication", uses: ["COpenSSL", "Hashing", "JSON", httpClient, jwtKit, logging, nioCore]),
+    .library("Web/Authentication", uses: ["COpenSSL", "Hashing", "JSON", httpClient, logging, nioCore]),
     .clang("Web/CConsoleSite"),
     .library("Web/Console", uses: ["CConsoleSite", "Checksum", "Compression"], exclude: ["Site"]),
     .library(
@@ -255,8 +255,8 @@ let targets: [Target] = [
         uses: [
             "Alarms", "Authentication", "BPMNModel", "BPMNParsing", "Bundles", "Comparison", "Console", "Fleet",
             "Gateway", "Hashing", "Health", "Identifiers", "Identity", "InstalledModules", "JSON", "Objects",
-            "Outcomes", "ProcessEngine", "Runners", "Schedules", hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1,
-            nioHTTP2, nioPosix, nioSSL, nioTLS,
+            "Outcomes", "ProcessEngine", "Runners", "Schedules", lifecycle, logging, nioCore, nioHTTP1, nioHTTP2,
+            nioPosix, nioSSL, nioTLS,
         ]
     ),
     .tests("Web/AuthenticationTests", uses: ["Authentication", "Hashing"]),
@@ -264,8 +264,7 @@ let targets: [Target] = [
         "Web/HTTPAPITests",
         uses: [
             "Comparison", "Compression", "Gateway", "HTTPAPI", "Identifiers", "Identity", "JSON", "Outcomes",
-            "ProcessEngine", "Randomness", httpTypes, hummingbirdTesting, lifecycle, logging, nioCore, nioHTTP1,
-            nioPosix,
+            "ProcessEngine", "Randomness", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
         ]
     ),
 

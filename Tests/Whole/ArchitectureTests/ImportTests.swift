@@ -53,7 +53,9 @@ import Testing
         let targets = try Self.sourceTargets()
         let layerOf = Dictionary(uniqueKeysWithValues: targets.map { ($0.name, $0.layer) })
         for target in targets {
-            var allowed = try #require(Self.layers[target.layer], "\(target.folder) is in no layer").union([target.layer])
+            var allowed = try #require(Self.layers[target.layer], "\(target.folder) is in no layer").union([
+                target.layer
+            ])
             if Self.developmentTools.contains(target.name) { allowed.insert("TestKits") }
             for used in target.uses {
                 #expect(allowed.contains(layerOf[used] ?? ""), "\(target.folder) imports \(used)")

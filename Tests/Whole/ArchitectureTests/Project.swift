@@ -26,7 +26,8 @@ enum Project {
     /// The targets that Package.swift declares.
     static func targets() throws -> [Target] {
         let manifest = try String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8)
-        return manifest.matches(of: /\n    \.(library|program|clang|system|tests)\(\s*"([^"]+)"([^)]*)\)/).map { match in
+        return manifest.matches(of: /\n    \.(library|program|clang|system|tests)\(\s*"([^"]+)"([^)]*)\)/).map {
+            match in
             let (_, kind, folder, rest) = match.output
             let top = kind == "tests" ? "Tests" : kind == "system" ? "Sources/Base" : "Sources"
             let name = rest.firstMatch(of: /named: "([^"]+)"/)?.1 ?? folder.split(separator: "/").last ?? ""

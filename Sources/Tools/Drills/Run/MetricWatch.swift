@@ -15,7 +15,8 @@ final class MetricWatch: Sendable {
             if case .metric(let selector) = sign { selector } else { nil }
         }
         self.selectors =
-            expected + scenario.expectations.noAlarms.map(Self.alarm(ofKind:)) + ForbiddenMetric.allCases.map(\.rawValue)
+            expected + scenario.expectations.noAlarms.map(Self.alarm(ofKind:))
+            + ForbiddenMetric.allCases.map(\.rawValue)
         self.addresses = addresses
     }
 
@@ -34,7 +35,9 @@ final class MetricWatch: Sendable {
     /// Looks at every node that answers.
     func sample() {
         for (node, address) in self.addresses.all.enumerated() {
-            guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 1) else { continue }
+            guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 1) else {
+                continue
+            }
             let lines = Self.lines(of: String(decoding: reply.body, as: UTF8.self))
             for selector in self.selectors where Self.values(of: selector, in: lines).contains(where: { $0 > 0 }) {
                 self.seen.withLock { _ = $0[selector, default: []].insert(node) }
