@@ -178,6 +178,7 @@ let targets: [Target] = [
         "Cluster/Gateway",
         uses: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Objects", "Outcomes", "ProcessEngine"]
     ),
+    .library("Cluster/InstanceRecords", .hot, uses: ["BPMNModel", "Identifiers", "Records", "StateMachine"]),
     .library(
         "Cluster/Node",
         uses: [
@@ -201,8 +202,8 @@ let targets: [Target] = [
         "Cluster/StateStore",
         .hot,
         uses: [
-            "Comparison", "Compression", "CProcessor", "Identifiers", "InstalledModules", "JSON", "ProcessEngine",
-            "Records", "SQLite", "Waiting",
+            "Comparison", "Compression", "CProcessor", "Identifiers", "InstanceRecords", "JSON", "Records", "SQLite",
+            "StateMachine", "Waiting",
         ]
     ),
     .tests("Cluster/BackupCoreTests", uses: ["BackupCore", "Identifiers", "Randomness"]),
@@ -215,16 +216,16 @@ let targets: [Target] = [
     .tests(
         "Cluster/NodeTests",
         uses: [
-            "Comparison", "Gateway", "Identifiers", "Node", "Outcomes", "ProcessEngine", "RaftCore", "RaftLog",
-            "Records", "ReplicaCore", "SQLite", "StateStore", "Waiting", logging,
+            "Comparison", "Gateway", "Identifiers", "InstalledModules", "Node", "Outcomes", "ProcessEngine", "RaftCore",
+            "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore", "Waiting", logging,
         ]
     ),
     .tests("Cluster/RaftCoreTests", uses: ["Identifiers", "RaftCore", "Randomness"]),
     .tests(
         "Cluster/RaftLogTests",
         uses: [
-            "Checksum", "Identifiers", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "SimulatedDisk",
-            "StateStore",
+            "Checksum", "Identifiers", "InstalledModules", "ProcessEngine", "RaftCore", "RaftLog", "Randomness",
+            "SimulatedDisk", "StateStore",
         ]
     ),
     .tests(
@@ -239,9 +240,9 @@ let targets: [Target] = [
     .tests(
         "Cluster/StateStoreTests",
         uses: [
-            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "Objects",
-            "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite",
-            "StateStore",
+            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "InstalledModules", "JSON",
+            "Objects", "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk",
+            "SQLite", "StateStore",
         ]
     ),
 
@@ -339,7 +340,7 @@ let targets: [Target] = [
         "Features/Processes/Model",
         named: "ProcessEngine",
         .hot,
-        uses: ["BPMNModel", "FEEL", "Identifiers", "JSON", "Records", "StateMachine"]
+        uses: ["BPMNModel", "FEEL", "Identifiers", "InstanceRecords", "JSON", "Records", "StateMachine"]
     ),
     .library("Features/Runners", named: "RunnersFeature", uses: ["FeatureKit", "Runners", "StateMachine"]),
     .library(
@@ -408,7 +409,7 @@ let targets: [Target] = [
         .hot,
         uses: [
             "Alarms", "ClusterState", "Identifiers", "Identity", "Objects", "ProcessEngine", "Runners", "Schedules",
-            "StateMachine",
+            "SQLite", "StateMachine", "StateStore",
         ]
     ),
     .program(
@@ -459,8 +460,8 @@ let targets: [Target] = [
     .tests(
         "Whole/EndToEndTests",
         uses: [
-            "BackupCore", "Drills", "HTTPAPI", "Identifiers", "JSON", "Node", "ProcessKit", "Randomness", "SQLite",
-            "StateMachine", "StateStore", "thalweg", nioHTTP1,
+            "BackupCore", "Drills", "HTTPAPI", "Identifiers", "InstalledModules", "JSON", "Node", "ProcessKit",
+            "Randomness", "SQLite", "StateMachine", "StateStore", "thalweg", nioHTTP1,
         ],
         exclude: ["Models", "Python", "Scripts"]
     ),

@@ -42,18 +42,42 @@ package enum BatchOperationState: UInt8, NumberedWord {
 
 /// One change of many process instances. Its items are rows of their own.
 package struct BatchOperationRecord: Hashable, Sendable {
-    package var key = Key(0)
-    package var kind = BatchOperationKind.cancel
-    package var state = BatchOperationState.created
+    package var key: Key
+    package var kind: BatchOperationKind
+    package var state: BatchOperationState
     package var startedAt: GroupTime?
     package var endedAt: GroupTime?
     /// Who asked for it, where that is known.
     package var actorID: String?
-    package var itemCount: Int32 = 0
-    package var failedCount: Int32 = 0
-    package var completedCount: Int32 = 0
+    package var itemCount: Int32
+    package var failedCount: Int32
+    package var completedCount: Int32
     /// When it is removed with its items; nil while it goes on.
     package var keptUntil: GroupTime?
+
+    package init(
+        key: Key = Key(0),
+        kind: BatchOperationKind = BatchOperationKind.cancel,
+        state: BatchOperationState = BatchOperationState.created,
+        startedAt: GroupTime? = nil,
+        endedAt: GroupTime? = nil,
+        actorID: String? = nil,
+        itemCount: Int32 = 0,
+        failedCount: Int32 = 0,
+        completedCount: Int32 = 0,
+        keptUntil: GroupTime? = nil
+    ) {
+        self.key = key
+        self.kind = kind
+        self.state = state
+        self.startedAt = startedAt
+        self.endedAt = endedAt
+        self.actorID = actorID
+        self.itemCount = itemCount
+        self.failedCount = failedCount
+        self.completedCount = completedCount
+        self.keptUntil = keptUntil
+    }
 }
 
 extension BatchOperationRecord: Record {
@@ -81,47 +105,6 @@ extension BatchOperationRecord: Record {
         try visitor.field("operationsFailedCount", &failedCount)
         try visitor.field("operationsCompletedCount", &completedCount)
         try visitor.field("keptUntil", &keptUntil)
-    }
-}
-
-/// What a batch operation needs to know beside its kind. Apart from its row, which changes with every item.
-package struct BatchPlanRecord: Hashable, Sendable {
-    package var operationKey = Key(0)
-    /// What instances are migrated to.
-    package var definitionKey: Key?
-    /// What elements become in another process, or where tokens are moved.
-    package var mappings: [MappingInstruction] = []
-    package var suspension = SuspensionOptions()
-}
-
-/// What a suspension does beyond stopping its instance (decision 82).
-package struct SuspensionOptions: Hashable, Sendable {
-    /// Whether the instances that it has called are suspended too, and resumed with it.
-    package var includesCalled: Bool
-    /// Whether signals are delivered on resumption, instead of being missed.
-    package var keepsSignals: Bool
-
-    package init(includesCalled: Bool = false, keepsSignals: Bool = false) {
-        self.includesCalled = includesCalled
-        self.keepsSignals = keepsSignals
-    }
-
-    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
-        try visitor.field("includeCalled", &includesCalled)
-        try visitor.field("keepSignals", &keepsSignals)
-    }
-}
-
-extension BatchPlanRecord: Record {
-    package static let table = Table(number: 48, name: "batch_plan", key: ["batchOperationKey"])
-    package static let blank = BatchPlanRecord()
-    package var id: Key { operationKey }
-
-    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
-        try visitor.field("batchOperationKey", &operationKey)
-        try visitor.field("targetProcessDefinitionKey", &definitionKey)
-        try visitor.packed("mappingInstructions", &mappings)
-        try suspension.fields(&visitor)
     }
 }
 
@@ -160,13 +143,31 @@ extension BatchItem: FieldCoded {
 /// One item of a batch operation, and what came of it.
 package struct BatchItemRecord: Hashable, Sendable {
     /// Of the row itself; items have their order.
-    package var key = Key(0)
-    package var operationKey = Key(0)
-    package var kind = BatchOperationKind.cancel
-    package var item = BatchItem.blank
-    package var state = BatchItemState.active
+    package var key: Key
+    package var operationKey: Key
+    package var kind: BatchOperationKind
+    package var item: BatchItem
+    package var state: BatchItemState
     package var processedAt: GroupTime?
     package var errorMessage: String?
+
+    package init(
+        key: Key = Key(0),
+        operationKey: Key = Key(0),
+        kind: BatchOperationKind = BatchOperationKind.cancel,
+        item: BatchItem = BatchItem.blank,
+        state: BatchItemState = BatchItemState.active,
+        processedAt: GroupTime? = nil,
+        errorMessage: String? = nil
+    ) {
+        self.key = key
+        self.operationKey = operationKey
+        self.kind = kind
+        self.item = item
+        self.state = state
+        self.processedAt = processedAt
+        self.errorMessage = errorMessage
+    }
 }
 
 extension BatchItemRecord: Record {
@@ -273,10 +274,6 @@ extension View {
 extension RecordStore {
     package func batchOperation(_ key: Key) throws -> BatchOperationRecord? {
         try rows(BatchOperationRecord.self).get(key)
-    }
-
-    package func batchPlan(_ operation: Key) throws -> BatchPlanRecord? {
-        try rows(BatchPlanRecord.self).get(operation)
     }
 
     package func batchItem(_ key: Key) throws -> BatchItemRecord? { try rows(BatchItemRecord.self).get(key) }

@@ -2,12 +2,24 @@ package import Records
 
 /// The rest of a chain of steps that was too long for one command.
 package struct ContinuationRecord: Hashable, Sendable {
-    package var key = Key(0)
+    package var key: Key
     /// All its steps belong to this instance and those it called; 0 if what they are about is gone.
-    package var rootInstanceKey = Key(0)
-    package var steps: [Step] = []
+    package var rootInstanceKey: Key
+    package var steps: [Step]
     /// The root whose budget pays; 0 for nobody's.
-    package var payerKey = Key(0)
+    package var payerKey: Key
+
+    package init(
+        key: Key = Key(0),
+        rootInstanceKey: Key = Key(0),
+        steps: [Step] = [],
+        payerKey: Key = Key(0)
+    ) {
+        self.key = key
+        self.rootInstanceKey = rootInstanceKey
+        self.steps = steps
+        self.payerKey = payerKey
+    }
 }
 
 extension ContinuationRecord: Record {

@@ -3,22 +3,50 @@ public import Records
 
 /// A deployed process definition.
 public struct DefinitionRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var processID = ""
-    public var version: Int32 = 0
-    public var tenantID = ""
+    public var key: Key
+    public var processID: String
+    public var version: Int32
+    public var tenantID: String
     public var name: String?
     public var versionTag: String?
-    public var deploymentKey = Key(0)
-    public var resourceName = ""
+    public var deploymentKey: Key
+    public var resourceName: String
     /// Hash of the resource; the same bytes under the same name make no new version.
-    public var resourceHash: Int64 = 0
+    public var resourceHash: Int64
     /// The key under which the resource's bytes are kept.
-    public var resourceKey = Key(0)
+    public var resourceKey: Key
     /// Milliseconds since 1970.
-    public var deployedAt: GroupTime = 0
+    public var deployedAt: GroupTime
     /// Since when nothing begins by it any more; its ended instances still refer to it.
     public var deletedAt: GroupTime?
+
+    @inlinable public init(
+        key: Key = Key(0),
+        processID: String = "",
+        version: Int32 = 0,
+        tenantID: String = "",
+        name: String? = nil,
+        versionTag: String? = nil,
+        deploymentKey: Key = Key(0),
+        resourceName: String = "",
+        resourceHash: Int64 = 0,
+        resourceKey: Key = Key(0),
+        deployedAt: GroupTime = 0,
+        deletedAt: GroupTime? = nil
+    ) {
+        self.key = key
+        self.processID = processID
+        self.version = version
+        self.tenantID = tenantID
+        self.name = name
+        self.versionTag = versionTag
+        self.deploymentKey = deploymentKey
+        self.resourceName = resourceName
+        self.resourceHash = resourceHash
+        self.resourceKey = resourceKey
+        self.deployedAt = deployedAt
+        self.deletedAt = deletedAt
+    }
 }
 
 extension DefinitionRecord: Record {
@@ -125,7 +153,11 @@ extension RecordStore {
     }
 
     /// The last row in the order of an index that passes a test. Usually that is the very last one.
-    func last<Row: Record>(_ index: Index, _ prefix: [IndexValue], where isWanted: (Row) -> Bool) throws -> Row? {
+    package func last<Row: Record>(
+        _ index: Index,
+        _ prefix: [IndexValue],
+        where isWanted: (Row) -> Bool
+    ) throws -> Row? {
         var limit = 1
         while true {
             let page = try rows(Row.self).scan(index, prefix, isReversed: true, limit: limit)

@@ -37,25 +37,57 @@ public struct FlowPlaces: Hashable, Sendable, FieldValue {
 
 /// One activation of an element. The process itself has one too, under the key of the instance.
 public struct ElementInstanceRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var processInstanceKey = Key(0)
-    public var elementID = ""
+    public var key: Key
+    public var processInstanceKey: Key
+    public var elementID: String
     /// The element's name in the model.
     public var name: String?
-    public var kind: ElementKind = .process
+    public var kind: ElementKind
     /// The element instance that contains it; nil for the process.
     public var scopeKey: Key?
-    public var state: ElementState = .activating
-    public var startedAt: GroupTime = 0
+    public var state: ElementState
+    public var startedAt: GroupTime
     public var endedAt: GroupTime?
     /// Element instances directly inside that have not ended, plus flows on their way.
-    public var activeChildren: Int32 = 0
+    public var activeChildren: Int32
     /// The job, user task or called instance it waits for.
     public var waitsFor: Key?
     public var incidentKey: Key?
     /// The boundary event's instance that goes on once this one has terminated.
     public var interruptedBy: Key?
-    public var takenFlows = FlowPlaces()
+    public var takenFlows: FlowPlaces
+
+    @inlinable public init(
+        key: Key = Key(0),
+        processInstanceKey: Key = Key(0),
+        elementID: String = "",
+        name: String? = nil,
+        kind: ElementKind = .process,
+        scopeKey: Key? = nil,
+        state: ElementState = .activating,
+        startedAt: GroupTime = 0,
+        endedAt: GroupTime? = nil,
+        activeChildren: Int32 = 0,
+        waitsFor: Key? = nil,
+        incidentKey: Key? = nil,
+        interruptedBy: Key? = nil,
+        takenFlows: FlowPlaces = FlowPlaces()
+    ) {
+        self.key = key
+        self.processInstanceKey = processInstanceKey
+        self.elementID = elementID
+        self.name = name
+        self.kind = kind
+        self.scopeKey = scopeKey
+        self.state = state
+        self.startedAt = startedAt
+        self.endedAt = endedAt
+        self.activeChildren = activeChildren
+        self.waitsFor = waitsFor
+        self.incidentKey = incidentKey
+        self.interruptedBy = interruptedBy
+        self.takenFlows = takenFlows
+    }
 }
 
 extension ElementInstanceRecord: Record {

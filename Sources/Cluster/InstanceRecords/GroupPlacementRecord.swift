@@ -50,15 +50,4 @@ extension RecordStore {
         let placed = try rows(GroupPlacementRecord.self).scan(limit: .max)
         return placed.isEmpty ? [EngineGroups.instances] : placed.filter { $0.state != .retired }.map(\.group)
     }
-
-    /// Writes the slots of the groups from 1 to `count` into the new state of one of them, or of the cluster's group,
-    /// and the groups themselves where they have to be known. One group alone is not written down.
-    package func foundInstanceGroups(_ count: Int, in group: GroupID) throws {
-        guard count > 1, Int(group.rawValue) <= count else { return }
-        try rows(SlotTableRecord.self).insert(SlotTableRecord(SlotTable(founded: count)))
-        guard [EngineGroups.cluster, EngineGroups.instances].contains(group) else { return }
-        for number in 1...count {
-            try rows(GroupPlacementRecord.self).insert(GroupPlacementRecord(group: GroupID(UInt32(number))))
-        }
-    }
 }

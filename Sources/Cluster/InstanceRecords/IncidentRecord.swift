@@ -18,16 +18,40 @@ public enum IncidentType: String, SpelledWord, CaseIterable {
 }
 
 public struct IncidentRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var type: IncidentType = .unknown
-    public var message = ""
-    public var isResolved = false
-    public var createdAt: GroupTime = 0
-    public var elementID = ""
-    public var elementInstanceKey = Key(0)
-    public var processInstanceKey = Key(0)
+    public var key: Key
+    public var type: IncidentType
+    public var message: String
+    public var isResolved: Bool
+    public var createdAt: GroupTime
+    public var elementID: String
+    public var elementInstanceKey: Key
+    public var processInstanceKey: Key
     public var jobKey: Key?
-    public var tenantID = ""
+    public var tenantID: String
+
+    @inlinable public init(
+        key: Key = Key(0),
+        type: IncidentType = .unknown,
+        message: String = "",
+        isResolved: Bool = false,
+        createdAt: GroupTime = 0,
+        elementID: String = "",
+        elementInstanceKey: Key = Key(0),
+        processInstanceKey: Key = Key(0),
+        jobKey: Key? = nil,
+        tenantID: String = ""
+    ) {
+        self.key = key
+        self.type = type
+        self.message = message
+        self.isResolved = isResolved
+        self.createdAt = createdAt
+        self.elementID = elementID
+        self.elementInstanceKey = elementInstanceKey
+        self.processInstanceKey = processInstanceKey
+        self.jobKey = jobKey
+        self.tenantID = tenantID
+    }
 }
 
 extension IncidentRecord: Record {

@@ -59,33 +59,81 @@ public enum JobRole: UInt8, NumberedWord {
 }
 
 public struct JobRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var type = ""
-    public var processInstanceKey = Key(0)
-    public var elementInstanceKey = Key(0)
-    public var elementID = ""
-    public var state: JobState = .activatable
-    public var mark: JobMark = .created
-    public var retries: Int32 = 0
-    public var priority: Int32 = 0
-    public var worker = ""
+    public var key: Key
+    public var type: String
+    public var processInstanceKey: Key
+    public var elementInstanceKey: Key
+    public var elementID: String
+    public var state: JobState
+    public var mark: JobMark
+    public var retries: Int32
+    public var priority: Int32
+    public var worker: String
     /// End of the activation (`activated`) or of the back-off (`backingOff`).
     public var deadline: GroupTime?
     /// Number of activations so far; the fencing token.
-    public var activations: Int32 = 0
+    public var activations: Int32
     public var errorCode: String?
     public var errorMessage: String?
     /// JSON object of strings.
-    public var headers: [UInt8] = []
-    public var tenantID = ""
-    public var createdAt: GroupTime = 0
-    public var updatedAt: GroupTime = 0
+    public var headers: [UInt8]
+    public var tenantID: String
+    public var createdAt: GroupTime
+    public var updatedAt: GroupTime
     public var endedAt: GroupTime?
-    public var role: JobRole = .element
+    public var role: JobRole
     /// The place of the listener among those of the element.
-    public var listener: Int32 = 0
+    public var listener: Int32
     /// Why its worker denied what a listener was asked about; empty without a reason, nil if it did not.
     public var deniedReason: String?
+
+    @inlinable public init(
+        key: Key = Key(0),
+        type: String = "",
+        processInstanceKey: Key = Key(0),
+        elementInstanceKey: Key = Key(0),
+        elementID: String = "",
+        state: JobState = .activatable,
+        mark: JobMark = .created,
+        retries: Int32 = 0,
+        priority: Int32 = 0,
+        worker: String = "",
+        deadline: GroupTime? = nil,
+        activations: Int32 = 0,
+        errorCode: String? = nil,
+        errorMessage: String? = nil,
+        headers: [UInt8] = [],
+        tenantID: String = "",
+        createdAt: GroupTime = 0,
+        updatedAt: GroupTime = 0,
+        endedAt: GroupTime? = nil,
+        role: JobRole = .element,
+        listener: Int32 = 0,
+        deniedReason: String? = nil
+    ) {
+        self.key = key
+        self.type = type
+        self.processInstanceKey = processInstanceKey
+        self.elementInstanceKey = elementInstanceKey
+        self.elementID = elementID
+        self.state = state
+        self.mark = mark
+        self.retries = retries
+        self.priority = priority
+        self.worker = worker
+        self.deadline = deadline
+        self.activations = activations
+        self.errorCode = errorCode
+        self.errorMessage = errorMessage
+        self.headers = headers
+        self.tenantID = tenantID
+        self.createdAt = createdAt
+        self.updatedAt = updatedAt
+        self.endedAt = endedAt
+        self.role = role
+        self.listener = listener
+        self.deniedReason = deniedReason
+    }
 }
 
 extension JobRecord: Record {

@@ -3,18 +3,36 @@ public import Records
 /// An activity that is being done more than once. It is gone when the element instance that holds the inner ones ends.
 public struct LoopRecord: Hashable, Sendable {
     /// Of the element instance that holds the inner ones.
-    public var key = Key(0)
+    public var key: Key
     /// How many inner instances there will be.
-    public var count: Int32 = 0
+    public var count: Int32
     /// How many there have been; of an ad-hoc sub-process only whether there was one.
-    public var created: Int32 = 0
-    public var completed: Int32 = 0
+    public var created: Int32
+    public var completed: Int32
     /// Results that were taken together at the end, in order, each with a comma behind it.
-    public var results: [UInt8] = []
+    public var results: [UInt8]
     /// Of all results so far.
-    public var resultBytes: Int64 = 0
+    public var resultBytes: Int64
     /// The last inner instance that `LoopResultsJoined` has looked at; 0 before the first.
-    public var joinedThrough = Key(0)
+    public var joinedThrough: Key
+
+    @inlinable public init(
+        key: Key = Key(0),
+        count: Int32 = 0,
+        created: Int32 = 0,
+        completed: Int32 = 0,
+        results: [UInt8] = [],
+        resultBytes: Int64 = 0,
+        joinedThrough: Key = Key(0)
+    ) {
+        self.key = key
+        self.count = count
+        self.created = created
+        self.completed = completed
+        self.results = results
+        self.resultBytes = resultBytes
+        self.joinedThrough = joinedThrough
+    }
 }
 
 extension LoopRecord: Record {
@@ -43,10 +61,20 @@ public struct LoopItemsRecord: Hashable, Sendable {
     /// How many items a row has, but for the last.
     public static let itemsPerRow: Int32 = 64
 
-    public var loopKey = Key(0)
+    public var loopKey: Key
     /// The position of the first item, from 0, divided by `itemsPerRow`.
-    public var number: Int32 = 0
-    public var items: [LoopItem] = []
+    public var number: Int32
+    public var items: [LoopItem]
+
+    @inlinable public init(
+        loopKey: Key = Key(0),
+        number: Int32 = 0,
+        items: [LoopItem] = []
+    ) {
+        self.loopKey = loopKey
+        self.number = number
+        self.items = items
+    }
 }
 
 /// The JSON text of one item.
@@ -95,13 +123,25 @@ extension LoopItemsRecord: Record {
 /// One inner instance of a loop. Its result stays until the loop ends, in this row or in that of an earlier instance.
 public struct LoopInstanceRecord: Hashable, Sendable {
     /// Of the inner element instance. Keys rise with positions.
-    public var key = Key(0)
-    public var loopKey = Key(0)
+    public var key: Key
+    public var loopKey: Key
     /// From 0.
-    public var position: Int32 = 0
+    public var position: Int32
     /// What it adds to the results, as JSON; empty while it has not completed. Those of later ones may follow, each
     /// behind a comma.
-    public var result: [UInt8] = []
+    public var result: [UInt8]
+
+    @inlinable public init(
+        key: Key = Key(0),
+        loopKey: Key = Key(0),
+        position: Int32 = 0,
+        result: [UInt8] = []
+    ) {
+        self.key = key
+        self.loopKey = loopKey
+        self.position = position
+        self.result = result
+    }
 }
 
 extension LoopInstanceRecord: Record {

@@ -3,19 +3,43 @@ package import Records
 
 /// A message that waits for a subscription.
 package struct MessageRecord: Hashable, Sendable {
-    package var key = Key(0)
-    package var name = ""
-    package var correlationKey = ""
+    package var key: Key
+    package var name: String
+    package var correlationKey: String
     package var messageID: String?
-    package var variables = VariableDocument()
-    package var expiresAt: GroupTime = 0
-    package var tenantID = ""
+    package var variables: VariableDocument
+    package var expiresAt: GroupTime
+    package var tenantID: String
     /// Process ids it was correlated to; once each.
-    package var correlatedProcessIDs: [String] = []
+    package var correlatedProcessIDs: [String]
     /// The key that it was published under, once its slot has moved.
     package var publishedKey: Key?
     /// Processes that are started by such messages only since after this one, as far as `key` does not say so.
-    package var laterProcessIDs: [String] = []
+    package var laterProcessIDs: [String]
+
+    package init(
+        key: Key = Key(0),
+        name: String = "",
+        correlationKey: String = "",
+        messageID: String? = nil,
+        variables: VariableDocument = VariableDocument(),
+        expiresAt: GroupTime = 0,
+        tenantID: String = "",
+        correlatedProcessIDs: [String] = [],
+        publishedKey: Key? = nil,
+        laterProcessIDs: [String] = []
+    ) {
+        self.key = key
+        self.name = name
+        self.correlationKey = correlationKey
+        self.messageID = messageID
+        self.variables = variables
+        self.expiresAt = expiresAt
+        self.tenantID = tenantID
+        self.correlatedProcessIDs = correlatedProcessIDs
+        self.publishedKey = publishedKey
+        self.laterProcessIDs = laterProcessIDs
+    }
 }
 
 extension MessageRecord: Record {
@@ -91,13 +115,15 @@ extension RecordStore {
 
 extension MessageRecord {
     /// The key that clients know it by.
-    var firstKey: Key { publishedKey ?? key }
-    var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
+    package var firstKey: Key { publishedKey ?? key }
+    package var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
 
-    func isOlder(thanStartOf processID: String) -> Bool { laterProcessIDs.contains { $0.hasSameBytes(as: processID) } }
+    package func isOlder(thanStartOf processID: String) -> Bool {
+        laterProcessIDs.contains { $0.hasSameBytes(as: processID) }
+    }
 
     /// Whether a process has had it.
-    func isCorrelated(to processID: String) -> Bool {
+    package func isCorrelated(to processID: String) -> Bool {
         correlatedProcessIDs.contains { $0.hasSameBytes(as: processID) }
     }
 }

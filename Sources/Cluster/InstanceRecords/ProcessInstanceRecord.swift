@@ -35,25 +35,25 @@ public enum ShownInstanceState: UInt8, NumberedWord {
 
 /// One run of a process definition.
 public struct ProcessInstanceRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var definitionKey = Key(0)
+    public var key: Key
+    public var definitionKey: Key
     public var parentInstanceKey: Key?
     /// The call activity's element instance in the parent.
     public var parentElementInstanceKey: Key?
-    public var rootInstanceKey = Key(0)
-    public var state: InstanceState = .active
-    public var startedAt: GroupTime = 0
+    public var rootInstanceKey: Key
+    public var state: InstanceState
+    public var startedAt: GroupTime
     public var endedAt: GroupTime?
-    public var tenantID = ""
-    public var tags: [String] = []
+    public var tenantID: String
+    public var tags: [String]
     public var businessID: String?
     /// Set when a message start event with a correlation key started it: only one such instance runs at a time.
     public var startCorrelationKey: String?
     /// Number of call activities above it.
-    public var depth: Int32 = 0
+    public var depth: Int32
     /// The request that waits for the end, and the variables it wants.
     public var awaitingRequest: RequestID?
-    public var awaitedVariables: [String] = []
+    public var awaitedVariables: [String]
     /// Set when a signal of another instance started it: the root from which the chain of such signals came. The chain
     /// has one budget, that of this root, so it cannot run away from it.
     public var originKey: Key?
@@ -61,6 +61,46 @@ public struct ProcessInstanceRecord: Hashable, Sendable {
     public var suspendedAt: GroupTime?
     /// When it went on with another definition. Flows taken before are those of another layout.
     public var migratedAt: GroupTime?
+
+    @inlinable public init(
+        key: Key = Key(0),
+        definitionKey: Key = Key(0),
+        parentInstanceKey: Key? = nil,
+        parentElementInstanceKey: Key? = nil,
+        rootInstanceKey: Key = Key(0),
+        state: InstanceState = .active,
+        startedAt: GroupTime = 0,
+        endedAt: GroupTime? = nil,
+        tenantID: String = "",
+        tags: [String] = [],
+        businessID: String? = nil,
+        startCorrelationKey: String? = nil,
+        depth: Int32 = 0,
+        awaitingRequest: RequestID? = nil,
+        awaitedVariables: [String] = [],
+        originKey: Key? = nil,
+        suspendedAt: GroupTime? = nil,
+        migratedAt: GroupTime? = nil
+    ) {
+        self.key = key
+        self.definitionKey = definitionKey
+        self.parentInstanceKey = parentInstanceKey
+        self.parentElementInstanceKey = parentElementInstanceKey
+        self.rootInstanceKey = rootInstanceKey
+        self.state = state
+        self.startedAt = startedAt
+        self.endedAt = endedAt
+        self.tenantID = tenantID
+        self.tags = tags
+        self.businessID = businessID
+        self.startCorrelationKey = startCorrelationKey
+        self.depth = depth
+        self.awaitingRequest = awaitingRequest
+        self.awaitedVariables = awaitedVariables
+        self.originKey = originKey
+        self.suspendedAt = suspendedAt
+        self.migratedAt = migratedAt
+    }
 }
 
 extension ProcessInstanceRecord: Record {

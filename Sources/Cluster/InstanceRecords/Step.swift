@@ -1,3 +1,5 @@
+package import Records
+
 /// A step of an instance that follows from an earlier one. Steps wait in a queue within a command; when a command has
 /// taken too many, the rest is stored and goes on in a later batch.
 package enum Step: Hashable, Sendable {
@@ -19,4 +21,64 @@ package enum Step: Hashable, Sendable {
     case resume(event: UInt8, Key)
     /// A called process ended: the call activity goes on.
     case calledInstanceEnded(instance: Key)
+
+    /// The numbers that `resume` may have.
+    package static let resumableEvents: Set<UInt8> = [1, 2, 30, 35, 36, 37, 90, 91]
+}
+
+extension Step: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .enter(let element, let flow, let scope):
+            writer.write(UInt8(0))
+            writer.write(element)
+            writer.write(flow)
+            writer.write(scope)
+        case .activate(let key): writer.writeStep(1, key)
+        case .complete(let key): writer.writeStep(2, key)
+        case .terminate(let key): writer.writeStep(3, key)
+        case .childEnded(let scope): writer.writeStep(4, scope)
+        case .resume(let event, let key):
+            writer.write(UInt8(5))
+            writer.write(event)
+            writer.write(key)
+        case .calledInstanceEnded(let instance): writer.writeStep(6, instance)
+        case .terminateChildren(let scope): writer.writeStep(7, scope)
+        case .terminateFurther(let scope, let last):
+            writer.writeStep(8, scope)
+            writer.write(last)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        switch try reader.byte() {
+        case 0:
+            self = .enter(
+                element: try reader.int32(),
+                flow: try reader.optional { try $0.int32() },
+                scope: try reader.key()
+            )
+        case 1: self = .activate(try reader.key())
+        case 2: self = .complete(try reader.key())
+        case 3: self = .terminate(try reader.key())
+        case 4: self = .childEnded(scope: try reader.key())
+        case 5:
+            let event = try reader.byte()
+            guard Step.resumableEvents.contains(event) else {
+                throw DecodingFailure("Expected a kind of event that goes on later, but got \(event)")
+            }
+            self = .resume(event: event, try reader.key())
+        case 6: self = .calledInstanceEnded(instance: try reader.key())
+        case 7: self = .terminateChildren(scope: try reader.key())
+        case 8: self = .terminateFurther(scope: try reader.key(), after: try reader.key())
+        case let other: throw DecodingFailure("Expected a step of kind 0 to 8, but got \(other)")
+        }
+    }
+}
+
+extension ByteWriter {
+    package mutating func writeStep(_ kind: UInt8, _ key: Key) {
+        write(kind)
+        write(key)
+    }
 }

@@ -2,16 +2,38 @@ public import Records
 
 /// An element instance that waits for a message.
 public struct SubscriptionRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var messageName = ""
-    public var correlationKey = ""
-    public var processInstanceKey = Key(0)
-    public var elementInstanceKey = Key(0)
+    public var key: Key
+    public var messageName: String
+    public var correlationKey: String
+    public var processInstanceKey: Key
+    public var elementInstanceKey: Key
     /// The event or receive task to trigger.
-    public var elementID = ""
-    public var processID = ""
-    public var isInterrupting = false
-    public var tenantID = ""
+    public var elementID: String
+    public var processID: String
+    public var isInterrupting: Bool
+    public var tenantID: String
+
+    @inlinable public init(
+        key: Key = Key(0),
+        messageName: String = "",
+        correlationKey: String = "",
+        processInstanceKey: Key = Key(0),
+        elementInstanceKey: Key = Key(0),
+        elementID: String = "",
+        processID: String = "",
+        isInterrupting: Bool = false,
+        tenantID: String = ""
+    ) {
+        self.key = key
+        self.messageName = messageName
+        self.correlationKey = correlationKey
+        self.processInstanceKey = processInstanceKey
+        self.elementInstanceKey = elementInstanceKey
+        self.elementID = elementID
+        self.processID = processID
+        self.isInterrupting = isInterrupting
+        self.tenantID = tenantID
+    }
 }
 
 extension SubscriptionRecord: Record {

@@ -2,20 +2,42 @@ public import Identifiers
 public import Records
 
 public struct TimerRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var dueAt: GroupTime = 0
+    public var key: Key
+    public var dueAt: GroupTime
     /// Nil for a start event's timer.
     public var processInstanceKey: Key?
     /// The element instance that waits, or whose boundary event waits; nil for a start event's timer.
     public var elementInstanceKey: Key?
-    public var definitionKey = Key(0)
+    public var definitionKey: Key
     /// The event to trigger.
-    public var elementID = ""
+    public var elementID: String
     /// Repetitions that are left after this one; -1 without end, 0 none.
-    public var repetitions: Int64 = 0
+    public var repetitions: Int64
     /// The cycle's text, to find the next due time.
     public var cycle: String?
-    public var tenantID = ""
+    public var tenantID: String
+
+    @inlinable public init(
+        key: Key = Key(0),
+        dueAt: GroupTime = 0,
+        processInstanceKey: Key? = nil,
+        elementInstanceKey: Key? = nil,
+        definitionKey: Key = Key(0),
+        elementID: String = "",
+        repetitions: Int64 = 0,
+        cycle: String? = nil,
+        tenantID: String = ""
+    ) {
+        self.key = key
+        self.dueAt = dueAt
+        self.processInstanceKey = processInstanceKey
+        self.elementInstanceKey = elementInstanceKey
+        self.definitionKey = definitionKey
+        self.elementID = elementID
+        self.repetitions = repetitions
+        self.cycle = cycle
+        self.tenantID = tenantID
+    }
 }
 
 extension TimerRecord: Record {

@@ -16,25 +16,63 @@ package enum UserTaskState: UInt8, NumberedWord {
 }
 
 package struct UserTaskRecord: Hashable, Sendable {
-    package var key = Key(0)
-    package var processInstanceKey = Key(0)
-    package var elementInstanceKey = Key(0)
-    package var elementID = ""
+    package var key: Key
+    package var processInstanceKey: Key
+    package var elementInstanceKey: Key
+    package var elementID: String
     package var name: String?
-    package var state: UserTaskState = .created
+    package var state: UserTaskState
     package var assignee: String?
-    package var candidateUsers: [String] = []
-    package var candidateGroups: [String] = []
+    package var candidateUsers: [String]
+    package var candidateGroups: [String]
     /// Milliseconds since 1970.
     package var dueDate: GroupTime?
     package var followUpDate: GroupTime?
-    package var priority: Int32 = 0
+    package var priority: Int32
     package var externalFormReference: String?
     /// JSON object of strings.
-    package var headers: [UInt8] = []
-    package var createdAt: GroupTime = 0
+    package var headers: [UInt8]
+    package var createdAt: GroupTime
     package var completedAt: GroupTime?
-    package var tenantID = ""
+    package var tenantID: String
+
+    package init(
+        key: Key = Key(0),
+        processInstanceKey: Key = Key(0),
+        elementInstanceKey: Key = Key(0),
+        elementID: String = "",
+        name: String? = nil,
+        state: UserTaskState = .created,
+        assignee: String? = nil,
+        candidateUsers: [String] = [],
+        candidateGroups: [String] = [],
+        dueDate: GroupTime? = nil,
+        followUpDate: GroupTime? = nil,
+        priority: Int32 = 0,
+        externalFormReference: String? = nil,
+        headers: [UInt8] = [],
+        createdAt: GroupTime = 0,
+        completedAt: GroupTime? = nil,
+        tenantID: String = ""
+    ) {
+        self.key = key
+        self.processInstanceKey = processInstanceKey
+        self.elementInstanceKey = elementInstanceKey
+        self.elementID = elementID
+        self.name = name
+        self.state = state
+        self.assignee = assignee
+        self.candidateUsers = candidateUsers
+        self.candidateGroups = candidateGroups
+        self.dueDate = dueDate
+        self.followUpDate = followUpDate
+        self.priority = priority
+        self.externalFormReference = externalFormReference
+        self.headers = headers
+        self.createdAt = createdAt
+        self.completedAt = completedAt
+        self.tenantID = tenantID
+    }
 }
 
 extension UserTaskRecord: Record {

@@ -1,12 +1,26 @@
 public import Records
 
 public struct VariableRecord: Hashable, Sendable {
-    public var key = Key(0)
-    public var scopeKey = Key(0)
-    public var processInstanceKey = Key(0)
-    public var name = ""
+    public var key: Key
+    public var scopeKey: Key
+    public var processInstanceKey: Key
+    public var name: String
     /// One JSON value.
-    public var value: [UInt8] = []
+    public var value: [UInt8]
+
+    @inlinable public init(
+        key: Key = Key(0),
+        scopeKey: Key = Key(0),
+        processInstanceKey: Key = Key(0),
+        name: String = "",
+        value: [UInt8] = []
+    ) {
+        self.key = key
+        self.scopeKey = scopeKey
+        self.processInstanceKey = processInstanceKey
+        self.name = name
+        self.value = value
+    }
 }
 
 extension VariableRecord: Record {

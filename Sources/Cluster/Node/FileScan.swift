@@ -151,7 +151,7 @@ final class FileScan: Sendable {
         guard let stored = try StoredFile(database: file.path, vfs: file.vfs),
             try stored.byteCount() <= FileScan.summedBytes
         else { return nil }
-        let scan = try DigestScan(try file.openReader(cacheBytes: 1 << 20))
+        let scan = try DigestScan(try file.openReader(cacheBytes: 1 << 20), schema: file.schema)
         let end = ContinuousClock.now + .seconds(pace.rowsSeconds)
         while ContinuousClock.now < end {
             let started = ContinuousClock.now

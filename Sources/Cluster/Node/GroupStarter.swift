@@ -64,7 +64,8 @@ struct GroupStarter {
         try StateFolder(
             path: "\(folder.path)/state",
             historyPath: hasHistory ? "\(folder.path)/history" : nil,
-            group: group
+            group: group,
+            schema: Schema(configuration.catalogue)
         )
     }
 

@@ -1,7 +1,7 @@
 package import Comparison
 package import Identifiers
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// A state as it is at one moment, for comparison with those of other members (`StateComparison`). Holds a read
 /// transaction open, which keeps the write-ahead log from starting anew: do not let it lie. Works in steps, so that the
@@ -55,12 +55,12 @@ package final class ComparedState {
     /// - Throws: `SQLiteError`, `StateStoreError`.
     package init(_ file: StateFile) throws {
         database = try file.openReader(cacheBytes: 1 << 20)
-        let layouts = try RowLayout.read(database, numbers: Schema.replicatedTables)
+        let layouts = try RowLayout.read(database, numbers: file.schema.replicatedTables)
         try database.begin(.deferred)
         let (position, stored) = try PositionStatements.load(database)
         index = position.appliedIndex
         self.stored = stored
-        tables = try Schema.replicatedTables.map { name, _ in
+        tables = try file.schema.replicatedTables.map { name, _ in
             guard let layout = layouts[name] else {
                 throw StateStoreError(.invalidRow, "Expected a table \(name), but there is none")
             }

@@ -1,5 +1,5 @@
 import JSON
-import ProcessEngine
+import StateMachine
 
 /// Turns the comparison of one field into SQL. A null field differs from every value and is neither less nor greater.
 struct FieldComparison {

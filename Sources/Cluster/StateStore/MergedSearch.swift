@@ -1,4 +1,4 @@
-package import ProcessEngine
+package import StateMachine
 
 /// One search over several groups: each is asked for as many rows as the page could have of it, and the first of all of
 /// them are the page. Sort values and keys put the rows of all groups into one order, so a cursor means the same in

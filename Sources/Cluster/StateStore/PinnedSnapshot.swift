@@ -1,6 +1,6 @@
 package import Identifiers
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// A group's state and history as they were at one moment, kept like that until they are copied. Both stay in use;
 /// the write-ahead log of each file grows until its copy is made. All calls block.
@@ -143,7 +143,7 @@ private struct PinnedDatabase {
     func copy(to folder: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile {
         let target = "\(folder)/\(name)"
         if let file = try still?.copy(to: target, name, pace) { return file }
-        try SnapshotMaker.copyPages(of: connection, to: StateFile(path: target, vfs: vfs), pace)
+        try SnapshotMaker.copyPages(of: connection, to: target, vfs: vfs, pace)
         try connection.rollback()
         return try SnapshotFile(name: name, in: folder)
     }

@@ -1,6 +1,6 @@
 import Identifiers
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// How far the state is, and the two parts of its digest.
 struct PositionStatements {

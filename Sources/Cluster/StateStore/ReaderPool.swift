@@ -1,5 +1,5 @@
 package import Identifiers
-package import ProcessEngine
+package import StateMachine
 import Synchronization
 import Waiting
 

@@ -1,5 +1,5 @@
-import ProcessEngine
 import Records
+import StateMachine
 
 /// A filter of a search, asked of records in memory. It means what `SearchCondition` says in SQL.
 struct RecordFilter {

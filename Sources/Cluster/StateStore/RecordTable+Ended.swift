@@ -1,5 +1,5 @@
 import Identifiers
-import ProcessEngine
+import InstanceRecords
 import Records
 import SQLite
 
@@ -48,7 +48,7 @@ extension RecordTable {
     func packedRows(ofInstances keys: [Key]) throws -> PackedRowsWriter? {
         let places = try ownedPlaces(keys)
         guard !places.isEmpty else { return nil }
-        var rows = PackedRowsWriter(PackedLayout.of(Element.table.number))
+        var rows = PackedRowsWriter(packedLayout)
         rows.reserveCapacity(places.count)
         for position in places.indices {
             layer.prefetch(places, aheadOf: position)

@@ -1,6 +1,6 @@
-import ProcessEngine
 import Records
 import SQLite
+import StateMachine
 
 /// Scans show the rows in memory over SQLite's, in one order.
 extension RecordTable {

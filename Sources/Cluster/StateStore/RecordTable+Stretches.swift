@@ -1,6 +1,6 @@
-import ProcessEngine
 import Records
 import SQLite
+import StateMachine
 
 /// Rows of SQLite's that stand side by side in an index.
 struct RowStretch<Element: Record> {

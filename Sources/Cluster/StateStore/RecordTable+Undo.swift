@@ -1,4 +1,4 @@
-import ProcessEngine
+import InstanceRecords
 import Records
 
 /// A row as it was at a point that can be gone back to.

@@ -1,5 +1,5 @@
 import Identifiers
-import ProcessEngine
+import InstanceRecords
 import Records
 import SQLite
 
@@ -65,6 +65,8 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// Made by the first save that has rows of this table.
     private var writer: RecordWriter<Element>?
     let ownerIndex = Element.table.ownerIndex
+    /// Only for rows of instances.
+    lazy var packedLayout = PackedLayout(Element.table, columns)
     @exclusivity(unchecked) var scans: [ScanShape: Statement] = [:]
 
     @exclusivity(unchecked) var layer = RowLayer<Element>()

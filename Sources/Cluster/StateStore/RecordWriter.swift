@@ -1,4 +1,4 @@
-import ProcessEngine
+import InstanceRecords
 import Records
 import SQLite
 

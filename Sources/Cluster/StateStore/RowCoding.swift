@@ -1,6 +1,6 @@
 import Identifiers
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// Binds the parameters of a statement one after the other. Every parameter is bound anew before each run, because
 /// SQLite keeps the values of the run before.

@@ -1,5 +1,5 @@
 import JSON
-import ProcessEngine
+import StateMachine
 
 /// A statement in the making: its text has a placeholder for each value.
 struct SQLText: Hashable, Sendable {

@@ -1,6 +1,6 @@
-package import ProcessEngine
 import Records
 import SQLite
+package import StateMachine
 
 /// Moving ended instances out of the state.
 struct ArchiveStatements {
@@ -14,10 +14,10 @@ struct ArchiveStatements {
     /// What a statement costs before it finds its first row is shared by this many instances.
     static let groupSize = 32
 
-    init(_ database: Database) throws {
+    init(_ database: Database, _ schema: Schema) throws {
         let keys = (1...Self.groupSize).map { "?\($0)" }.joined(separator: ",")
         // What hangs on elements has no index by instance: it is found as long as the elements are known.
-        let byElement = Schema.records.compactMap { record -> (String, String)? in
+        let byElement = schema.records.compactMap { record -> (String, String)? in
             guard case .elementInstance(let column) = record.table.owner else { return nil }
             return (record.table.name, column)
         }
@@ -30,7 +30,7 @@ struct ArchiveStatements {
         )
         let elements = "SELECT elementInstanceKey FROM element_instance WHERE processInstanceKey IN (\(keys))"
         leftovers = try byElement.map { try database.prepare("DELETE FROM \($0) WHERE \($1) IN (\(elements))") }
-        let byInstance = Schema.records.compactMap { record -> (String, String)? in
+        let byInstance = schema.records.compactMap { record -> (String, String)? in
             guard case .processInstance(let column) = record.table.owner else { return nil }
             return (record.table.name, column)
         }

@@ -1,4 +1,4 @@
-import ProcessEngine
+import InstanceRecords
 package import Records
 import SQLite
 
@@ -27,7 +27,6 @@ extension SQLiteState {
     @_specialize(where Element == LoopInstanceRecord)
     @_specialize(where Element == MessageRecord)
     @_specialize(where Element == SubscriptionRecord)
-    @_specialize(where Element == OutboxRecord)
     package func insert<Element: Record>(_ row: Element) throws { try table(Element.self).insert(row) }
 
     @_specialize(where Element == ElementInstanceRecord)
@@ -57,7 +56,6 @@ extension SQLiteState {
     @_specialize(where Element == LoopInstanceRecord)
     @_specialize(where Element == MessageRecord)
     @_specialize(where Element == SubscriptionRecord)
-    @_specialize(where Element == OutboxRecord)
     package func remove<Element: Record>(_ type: Element.Type, _ id: Element.ID) throws {
         try table(Element.self).remove(id)
     }
@@ -72,7 +70,6 @@ extension SQLiteState {
     @_specialize(where Element == LoopInstanceRecord)
     @_specialize(where Element == MessageRecord)
     @_specialize(where Element == SubscriptionRecord)
-    @_specialize(where Element == OutboxRecord)
     package func scan<Element: Record>(_ scan: Scan<Element>) throws -> [Element] {
         try table(Element.self).scan(scan)
     }

@@ -1,5 +1,5 @@
 package import Identifiers
-package import ProcessEngine
+package import InstanceRecords
 import Records
 package import SQLite
 
@@ -47,6 +47,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     package var historyStep: Int64
     /// For connections of other threads; nil for a database in memory.
     package let file: StateFile?
+    package let schema: Schema
 
     /// Writes, for whoever saves.
     let database: Database
@@ -100,8 +101,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     /// Opens the state in a folder that exists, and makes it if there is none.
     ///
     /// - Throws: `StateStoreError` for the database of another version or program, `SQLiteError` otherwise.
-    package convenience init(folder: String, options: StateOptions = StateOptions()) throws {
-        let file = StateFile(path: "\(folder)/\(StateFile.name)", vfs: options.vfs)
+    package convenience init(folder: String, schema: Schema, options: StateOptions = StateOptions()) throws {
+        let file = StateFile(path: "\(folder)/\(StateFile.name)", schema: schema, vfs: options.vfs)
         let found = try WriteAheadSettling.committedFrames(ofDatabase: file.path, vfs: options.vfs)
         let database = try Database(
             path: file.path,
@@ -120,7 +121,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         try database.settle(options.settling, found: found)
         // The log's file is cut back after a burst instead of keeping its greatest size for ever.
         try database.execute("PRAGMA journal_size_limit=\(4 * options.checkpointBytes)")
-        try self.init(database, file: file, options: options) {
+        try self.init(database, schema, file: file, options: options) {
             let options = DatabaseOptions(
                 access: .readWrite,
                 cacheBytes: options.readerCacheBytes,
@@ -134,40 +135,42 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     }
 
     /// A state that is gone when it is released, for tests.
-    package static func inMemory(options: StateOptions = StateOptions()) throws -> SQLiteState {
+    package static func inMemory(schema: Schema, options: StateOptions = StateOptions()) throws -> SQLiteState {
         let database = try Database(
             path: ":memory:",
             options: DatabaseOptions(journal: .memory, synchronous: .off, cacheBytes: options.cacheBytes)
         )
-        return try SQLiteState(database, file: nil, options: options) { database }
+        return try SQLiteState(database, schema, file: nil, options: options) { database }
     }
 
     /// - Parameter openReader: called when the tables are there.
     private init(
         _ database: Database,
+        _ schema: Schema,
         file: StateFile?,
         options: StateOptions,
         openReader: () throws -> Database
     ) throws {
         // Overwriting deleted rows with zeros protects nothing here and costs page writes. Distributions turn it on.
         try database.execute("PRAGMA secure_delete=OFF; PRAGMA trusted_schema=OFF")
-        try Schema.prepare(database)
+        try schema.prepare(database)
+        self.schema = schema
         self.database = database
         self.file = file
         self.options = options
         let reader = try openReader()
         self.reader = reader
         self.finished = try reader.prepare(Self.finishedQuery)
-        self.writer = try StateWriter(database)
+        self.writer = try StateWriter(database, schema)
         self.changes = OpenChanges(limit: options.unsavedLimit)
-        self.tables = try Self.tables(of: database, reader: reader, changes)
-        let owners = Schema.records.map { $0.table.owner }
+        self.tables = try Self.tables(of: database, schema, reader: reader, changes)
+        let owners = schema.records.map { $0.table.owner }
         self.instanceTables = zip(tables, owners).filter { $0.1.isInstance }.map(\.0)
         self.elementTables = zip(tables, owners).filter { !$0.1.isInstance && $0.1 != .none }.map(\.0)
         // So that letting rows go needs nothing from SQLite.
         for table in instanceTables + elementTables { try table.prepareOwners() }
-        var places = [Int?](repeating: nil, count: 1 + Int(Schema.records.last?.table.number ?? 0))
-        for (place, record) in Schema.records.enumerated() { places[Int(record.table.number)] = place }
+        var places = [Int?](repeating: nil, count: 1 + Int(schema.records.last?.table.number ?? 0))
+        for (place, record) in schema.records.enumerated() { places[Int(record.table.number)] = place }
         self.places = places
         self.nextCheckpointPages = options.checkpointBytes / options.pageBytes
         let (position, content) = try PositionStatements.load(database)
@@ -211,18 +214,19 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
 
     private static func tables(
         of database: Database,
+        _ schema: Schema,
         reader: Database,
         _ changes: OpenChanges
     ) throws -> [any AnyRecordTable] {
-        let layouts = try RowLayout.read(database, numbers: Schema.replicatedTables)
-        precondition(Schema.records.count <= 128, "Expected at most 128 tables, but got \(Schema.records.count)")
+        let layouts = try RowLayout.read(database, numbers: schema.replicatedTables)
+        precondition(schema.records.count <= 128, "Expected at most 128 tables, but got \(schema.records.count)")
         func make<Element: Record>(_ type: Element.Type, _ place: Int) throws -> any AnyRecordTable {
             guard let layout = layouts[Element.table.name] else {
                 throw StateStoreError(.invalidRow, "Expected a table \(Element.table.name), but there is none")
             }
             return try RecordTable<Element>(reader, layout, changes, mark: 1 << UInt64(place), writer: database)
         }
-        return try Schema.records.enumerated().map { try make($1, $0) }
+        return try schema.records.enumerated().map { try make($1, $0) }
     }
 
     /// Opens a connection that only reads, for the calling thread. See `StateFile.openReader`.

@@ -1,19 +1,19 @@
-package import ProcessEngine
 import Records
 package import SQLite
+package import StateMachine
 
 /// Which tables make up the digest. A table keeps its number for ever; numbers of tables that are gone are not used
 /// again. A change of a table's number or columns needs another `StateDigest.currentVersion`; a new table does not, for
 /// as long as it is empty it adds nothing.
 extension Schema {
-    static let replicatedTables: [(name: String, number: UInt64)] = records.map { ($0.table.name, $0.table.number) }
+    var replicatedTables: [(name: String, number: UInt64)] { records.map { ($0.table.name, $0.table.number) } }
 
     /// What belongs to the node alone, and the position, which is compared by itself and has the digest in it.
     static let untrackedTables = ["finished_instance", "store_property", "engine_position"]
 
-    static var trackedTables: [ContentTracker.Table] {
+    var trackedTables: [ContentTracker.Table] {
         replicatedTables.map { ContentTracker.Table(name: $0.name, number: $0.number) }
-            + untrackedTables.map { ContentTracker.Table(name: $0, number: nil) }
+            + Self.untrackedTables.map { ContentTracker.Table(name: $0, number: nil) }
     }
 }
 
@@ -34,6 +34,7 @@ package final class DigestScan {
     package let position: StatePosition
 
     private let database: Database
+    private let tables: [(name: String, number: UInt64)]
     private let layouts: [String: RowLayout]
     private let stored: ContentTracker.Content
     private var rows = ContentHash()
@@ -41,9 +42,10 @@ package final class DigestScan {
     private var statement: Statement?
 
     /// - Parameter database: a connection for reading that is used for nothing else, without an open transaction.
-    package init(_ database: Database) throws {
+    package init(_ database: Database, schema: Schema) throws {
         self.database = database
-        self.layouts = try RowLayout.read(database, numbers: Schema.replicatedTables)
+        self.tables = schema.replicatedTables
+        self.layouts = try RowLayout.read(database, numbers: self.tables)
         try database.begin(.deferred)
         (self.position, self.stored) = try PositionStatements.load(database)
         self.expected = StateDigest(self.stored)
@@ -59,8 +61,8 @@ package final class DigestScan {
     package func advance(rows limit: Int) throws -> StateDigest? {
         var left = limit
         while left > 0 {
-            guard self.nextTable < Schema.replicatedTables.count else { return try self.finish() }
-            let name = Schema.replicatedTables[self.nextTable].name
+            guard self.nextTable < self.tables.count else { return try self.finish() }
+            let name = self.tables[self.nextTable].name
             let statement = try self.statement ?? self.database.prepare("SELECT * FROM \(name)")
             self.statement = statement
             guard let layout = self.layouts[name] else {
@@ -89,8 +91,8 @@ package final class DigestScan {
 
 extension SQLiteState {
     /// The digest that follows from the rows of a state, read at once. See `DigestScan`.
-    package static func recomputeDigest(_ reader: Database) throws -> StateDigest {
-        let scan = try DigestScan(reader)
+    package static func recomputeDigest(_ reader: Database, schema: Schema) throws -> StateDigest {
+        let scan = try DigestScan(reader, schema: schema)
         while true {
             if let digest = try scan.advance(rows: 100_000) { return digest }
         }

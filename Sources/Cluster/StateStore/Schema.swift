@@ -1,6 +1,5 @@
-import InstalledModules
-import ProcessEngine
 import Records
+package import StateMachine
 
 /// The tables of a group's state database.
 ///
@@ -21,18 +20,26 @@ import Records
 /// `finished_instance` and `store_property` belong to the node alone: they are no part of what replicas have in common.
 /// So do the columns of `engine_position` with `Rows` and `Archived` in their names: what is archived when is up to
 /// the node, only their sum is common (`StateDigest`).
-package enum Schema {
-    /// The level written into a new database (`PRAGMA user_version`).
-    package static let level: Int64 = 20
-
+package final class Schema: Sendable {
     /// The file format's mark (`PRAGMA application_id`): "ThSt".
     package static let applicationID: Int64 = 0x5468_5374
 
-    /// Everything a new database needs, one statement each, in order.
-    package static let statements: [String] = records.flatMap { sql($0).creation } + position + nodeLocal
-
+    package let catalogue: Catalogue
+    /// The level written into a new database (`PRAGMA user_version`).
+    package let level: Int64 = 20
     /// The records whose rows are in the state, in the order of their numbers.
-    static let records: [any Record.Type] = Catalogue.installed.records.sorted { $0.table.number < $1.table.number }
+    let records: [any Record.Type]
+    /// Of the tables with rows of instances, in the same order.
+    let packedLayouts: [PackedLayout]
+
+    package init(_ catalogue: Catalogue) {
+        self.catalogue = catalogue
+        self.records = catalogue.records.sorted { $0.table.number < $1.table.number }
+        self.packedLayouts = records.filter { $0.table.owner.isInstance }.map { PackedLayout($0.table, $0.columns) }
+    }
+
+    /// Everything a new database needs, one statement each, in order.
+    package var statements: [String] { records.flatMap { Self.sql($0).creation } + Self.position + Self.nodeLocal }
 
     static func sql<Element: Record>(_ record: Element.Type) -> RecordSQL { RecordSQL(record.table, record.columns) }
 
@@ -67,4 +74,9 @@ package enum Schema {
         """,
         "INSERT INTO store_property VALUES('durableAppliedIndex', 0), ('historyStep', 0)",
     ]
+}
+
+extension Schema: Hashable {
+    package static func == (left: Schema, right: Schema) -> Bool { left.catalogue === right.catalogue }
+    package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(catalogue)) }
 }

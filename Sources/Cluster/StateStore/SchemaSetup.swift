@@ -4,7 +4,7 @@ extension Schema {
     /// Makes the tables of a new database, or checks that this version can work with what is there.
     ///
     /// - Throws: `StateStoreError` for the database of another version or program.
-    static func prepare(_ database: Database) throws {
+    func prepare(_ database: Database) throws {
         if try database.userVersion() == 0, try database.int64("SELECT count(*) FROM sqlite_schema") == 0 {
             try create(in: database)
         }
@@ -12,9 +12,9 @@ extension Schema {
     }
 
     /// - Throws: `StateStoreError` for the database of another version or program.
-    static func check(_ database: Database) throws {
+    func check(_ database: Database) throws {
         let application = try database.int64("PRAGMA application_id") ?? 0
-        guard application == applicationID else {
+        guard application == Self.applicationID else {
             throw StateStoreError(
                 .foreignDatabase,
                 "Expected a state database at '\(database.path)', but got one of another program (\(application))"
@@ -37,11 +37,11 @@ extension Schema {
     }
 
     /// All or nothing: the marks are part of the transaction that makes the tables.
-    private static func create(in database: Database) throws {
+    private func create(in database: Database) throws {
         try database.begin()
         do {
             for statement in statements { try database.execute(statement) }
-            try database.execute("PRAGMA application_id=\(applicationID)")
+            try database.execute("PRAGMA application_id=\(Self.applicationID)")
             try database.execute("PRAGMA user_version=\(level)")
             try database.commit()
         } catch {

@@ -1,4 +1,4 @@
-import ProcessEngine
+import InstanceRecords
 import Records
 
 /// Turns a filter into SQL. Nothing of a filter but numbers of its structure gets into the text: values are bound.

@@ -1,6 +1,6 @@
 import JSON
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// One read-only connection to a live state or a partition of the history, with the statements it used last.
 ///
@@ -49,7 +49,6 @@ final class SearchDatabase {
     init(_ database: Database, statementLimit: Int, deadline: Deadline, packs: PackStorage? = nil) throws {
         self.database = database
         self.packs = packs
-        if let packs { try packs.layOverTables(of: database) }
         try database.addFunction(Self.sortedJSON) { CanonicalJSON.sorted($0) }
         self.statementLimit = statementLimit
         self.database.setProgressHandler(every: 1000) { !deadline.isOver }

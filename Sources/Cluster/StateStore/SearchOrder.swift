@@ -1,4 +1,4 @@
-import ProcessEngine
+import StateMachine
 
 /// The order of a search: its criteria, then the key. Null comes first, last where descending; texts compare by their
 /// bytes.

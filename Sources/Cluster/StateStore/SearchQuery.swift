@@ -1,4 +1,4 @@
-import ProcessEngine
+import StateMachine
 
 /// A search, checked and made ready to be asked of one database after the other: the same texts serve all of them.
 ///

@@ -1,6 +1,6 @@
 import Identifiers
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// Puts a received snapshot in place as a new generation. Blocks: from a thread of the caller's own.
 package enum SnapshotInstaller {
@@ -51,7 +51,7 @@ package enum SnapshotInstaller {
             throw self.invalid("a snapshot of group \(folder.group)", "one of group \(manifest.group)")
         }
         let target = folder.path(of: generation)
-        let state = StateFile(path: "\(incoming)/\(StateFile.name)", vfs: options.vfs)
+        let state = StateFile(path: "\(incoming)/\(StateFile.name)", schema: folder.schema, vfs: options.vfs)
         if !areRowsChecked { try self.check(state, manifest) }
         try self.makeOwn(state, manifest)
         if folder.historyPath != nil { try self.checkHistory(manifest, in: incoming) }
@@ -139,7 +139,7 @@ package enum SnapshotInstaller {
             options: DatabaseOptions(access: .readWrite, isExclusive: true, autocheckpointPages: 0, vfs: file.vfs)
         )
         try database.execute("PRAGMA trusted_schema=OFF")
-        try Schema.check(database)
+        try file.schema.check(database)
         let level = try database.userVersion()
         guard level == manifest.schemaLevel else {
             throw self.invalid("a state of schema level \(manifest.schemaLevel)", "level \(level)")
@@ -148,7 +148,7 @@ package enum SnapshotInstaller {
         guard members == manifest.membership else {
             throw self.invalid("the members of the manifest", "\(members.count) other bytes")
         }
-        let scan = try DigestScan(database)
+        let scan = try DigestScan(database, schema: file.schema)
         guard scan.position == manifest.position else {
             throw self.invalid("a state at \(manifest.position)", "\(scan.position)")
         }

@@ -1,6 +1,6 @@
 package import Identifiers
-package import ProcessEngine
 import SQLite
+package import StateMachine
 
 /// Makes snapshots of a group's state and history while both are in use. Blocks: from a thread of the caller's own.
 package enum SnapshotMaker {
@@ -69,7 +69,7 @@ package enum SnapshotMaker {
         let reader = try live.openReader(cacheBytes: 1 << 20)
         try reader.begin(.deferred)
         let summary = try self.summary(of: reader)
-        try self.copyPages(of: reader, to: target, pace)
+        try self.copyPages(of: reader, to: target.path, vfs: target.vfs, pace)
         try reader.rollback()
         try self.verify(target, summary.digest)
         return summary
@@ -81,16 +81,16 @@ package enum SnapshotMaker {
             path: copy.path,
             options: DatabaseOptions(access: .readWrite, isExclusive: true, autocheckpointPages: 0, vfs: copy.vfs)
         )
-        let found = try SQLiteState.recomputeDigest(database)
+        let found = try SQLiteState.recomputeDigest(database, schema: copy.schema)
         guard found != digest else { return }
         throw StateStoreError(.otherRows, "Expected rows with digest \(digest) in the state, but got \(found)")
     }
 
     /// Copies what the open transaction of a connection sees, by SQLite's backup interface.
-    static func copyPages(of reader: Database, to target: StateFile, _ pace: Pace) throws {
+    static func copyPages(of reader: Database, to path: String, vfs: String?, _ pace: Pace) throws {
         let pageBytes = Int(try reader.int64("PRAGMA page_size") ?? 4096)
         var known = 0
-        try reader.copy(to: target.path, vfs: target.vfs) { done, _ in
+        try reader.copy(to: path, vfs: vfs) { done, _ in
             try pace((done - known) * pageBytes)
             known = done
         }

@@ -1,7 +1,7 @@
 package import Identifiers
-package import ProcessEngine
 import Records
 package import SQLite
+package import StateMachine
 
 /// One file of a snapshot.
 package struct SnapshotFile: Hashable, Sendable {

@@ -1,5 +1,5 @@
 package import Identifiers
-import ProcessEngine
+import InstanceRecords
 import Records
 import SQLite
 

@@ -6,11 +6,13 @@ package struct StateFile: Hashable, Sendable {
     package static let name = "state.db"
 
     package let path: String
+    package let schema: Schema
     /// The name of a registered SQLite file system, nil for the operating system's.
     package let vfs: String?
 
-    package init(path: String, vfs: String? = nil) {
+    package init(path: String, schema: Schema, vfs: String? = nil) {
         self.path = path
+        self.schema = schema
         self.vfs = vfs
     }
 
@@ -23,7 +25,7 @@ package struct StateFile: Hashable, Sendable {
         let options = DatabaseOptions(access: .readOnly, cacheBytes: cacheBytes, vfs: vfs)
         let database = try Database(path: path, options: options)
         try database.execute("PRAGMA query_only=ON; PRAGMA trusted_schema=OFF")
-        try Schema.check(database)
+        try schema.check(database)
         return database
     }
 

@@ -18,6 +18,7 @@ import SQLite
 /// ```
 package struct StateFolder: Hashable, Sendable {
     package let group: GroupID
+    package let schema: Schema
     /// The folder of the group.
     package let path: String
     /// The history folder of the data folder; nil for a group without history.
@@ -28,8 +29,9 @@ package struct StateFolder: Hashable, Sendable {
     ///   - path: the state folder of the data folder, which exists; each group has a folder in it.
     ///   - historyPath: the history folder of the data folder, which exists; nil for a group without history.
     /// - Throws: `FolderError`.
-    package init(path: String, historyPath: String?, group: GroupID) throws {
+    package init(path: String, historyPath: String?, group: GroupID, schema: Schema) throws {
         self.group = group
+        self.schema = schema
         self.path = "\(path)/\(group)"
         self.historyPath = historyPath
         try Folder.make(self.path)
@@ -40,7 +42,7 @@ package struct StateFolder: Hashable, Sendable {
 
     /// Names the database of a generation.
     package func file(of generation: UInt64, vfs: String? = nil) -> StateFile {
-        StateFile(path: "\(self.path(of: generation))/\(StateFile.name)", vfs: vfs)
+        StateFile(path: "\(self.path(of: generation))/\(StateFile.name)", schema: self.schema, vfs: vfs)
     }
 
     /// Opens the state of a generation.
@@ -62,7 +64,7 @@ package struct StateFolder: Hashable, Sendable {
                     + "empty folder."
             )
         }
-        return try SQLiteState(folder: folder, options: options)
+        return try SQLiteState(folder: folder, schema: self.schema, options: options)
     }
 
     /// Opens the history of a generation, and makes it if there is none; nil for a group without history.
@@ -70,7 +72,7 @@ package struct StateFolder: Hashable, Sendable {
     /// - Throws: as `HistoryFolder.init`.
     package func openHistory(_ generation: UInt64, step: Int64 = 0) throws -> HistoryFolder? {
         try self.historyPath.map { path in
-            try HistoryFolder(path: path, group: self.group, generation: generation, step: step)
+            try HistoryFolder(path: path, group: self.group, schema: self.schema, generation: generation, step: step)
         }
     }
 

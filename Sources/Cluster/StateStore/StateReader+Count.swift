@@ -1,5 +1,5 @@
 import Identifiers
-import ProcessEngine
+import InstanceRecords
 import SQLite
 
 /// The number of rows that a search has, besides those of its page.

@@ -1,5 +1,5 @@
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// Filters that look at rows which no history has, such as the items of batch operations.
 extension StateReader {

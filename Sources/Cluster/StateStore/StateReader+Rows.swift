@@ -1,4 +1,4 @@
-import ProcessEngine
+import StateMachine
 
 /// Reads the rows of a page in full, once their order is known.
 extension StateReader {

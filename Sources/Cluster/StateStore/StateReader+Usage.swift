@@ -1,5 +1,5 @@
-import ProcessEngine
 import SQLite
+import StateMachine
 
 extension StateReader {
     /// What a tenant keeps in this group. Of other tenants no variables and no files are read.

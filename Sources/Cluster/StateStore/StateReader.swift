@@ -1,6 +1,6 @@
 import Identifiers
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// The connections with which one thread at a time answers queries: one to the live state, one to each partition of the
 /// history that was needed lately.
@@ -119,11 +119,13 @@ final class StateReader: @unchecked Sendable {
             self.open[oldest.key] = nil
         }
         let file = try HistorySchema.openReader(history.path(of: source.partition), vfs: history.vfs)
+        let packs = source.isPacked ? PackStorage(file, partition: source.partition, cache: self.packs) : nil
+        try packs?.layOverTables(of: file, history.schema)
         let database = try SearchDatabase(
             file,
             statementLimit: 16,
             deadline: self.deadline,
-            packs: source.isPacked ? PackStorage(file, partition: source.partition, cache: self.packs) : nil
+            packs: packs
         )
         self.open[source] = OpenSource(database: database, lastUse: self.uses)
         return database

@@ -1,6 +1,6 @@
 import Identifiers
-import ProcessEngine
 import SQLite
+import StateMachine
 
 /// Writes a state into its database: changed rows, what leaves for the history, and the position that it is then at.
 ///
@@ -23,14 +23,16 @@ final class StateWriter {
     }
 
     let database: Database
+    private let schema: Schema
     let tracker: ContentTracker
     private let statements: PositionStatements
     let finished: LazyStatement
     private var archive: ArchiveStatements?
 
-    init(_ database: Database) throws {
+    init(_ database: Database, _ schema: Schema) throws {
+        self.schema = schema
         self.database = database
-        self.tracker = try database.trackContent(of: Schema.trackedTables)
+        self.tracker = try database.trackContent(of: schema.trackedTables)
         self.statements = try PositionStatements(database)
         self.finished = LazyStatement(database) { StateWriter.noteFinished }
     }
@@ -92,7 +94,7 @@ final class StateWriter {
 
     /// Deletes all rows of instances that are safe in the history.
     private func remove(instances keys: [Key]) throws {
-        let archive = try self.archive ?? ArchiveStatements(database)
+        let archive = try self.archive ?? ArchiveStatements(database, schema)
         self.archive = archive
         // Each node archives in its own time: for the digest the rows are still there.
         tracker.isMovingOut = true

@@ -1,7 +1,7 @@
 import Dispatch
 import Glibc
-import ProcessEngine
 import SQLite
+import StateMachine
 import Synchronization
 
 /// Copies the file of a database that is in use, byte by byte: faster than SQLite's own way, which handles each page.
@@ -94,7 +94,7 @@ final class RowCheck {
         let isUnwanted = SharedFlag()
         self.isUnwanted = isUnwanted
         work = StateSaving {
-            let scan = try DigestScan(state.openReader(cacheBytes: 1 << 20))
+            let scan = try DigestScan(state.openReader(cacheBytes: 1 << 20), schema: state.schema)
             var found: StateDigest?
             while found == nil {
                 if isUnwanted.isSet { return }

@@ -1,5 +1,5 @@
-import ProcessEngine
 package import SQLite
+import StateMachine
 
 extension SQLiteError: StorageFailure {
     /// SQLite undoes what a statement did that met a full disk; the transaction is rolled back by its owner.

@@ -1,5 +1,5 @@
 import Identifiers
-package import ProcessEngine
+package import InstanceRecords
 import Records
 import Synchronization
 

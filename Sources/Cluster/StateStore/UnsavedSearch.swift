@@ -1,4 +1,4 @@
-import ProcessEngine
+import InstanceRecords
 import Records
 
 /// What a search finds of the rows that are in memory alone: ordered, and shown, as a database would do it. Used by one

@@ -1,6 +1,6 @@
 import Identifiers
-package import ProcessEngine
 import Records
+package import StateMachine
 
 /// Which of the rows in memory a search can show, and in which order.
 package struct UnsavedSelection: Sendable {

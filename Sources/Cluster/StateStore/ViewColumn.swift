@@ -1,5 +1,5 @@
-import ProcessEngine
 import Records
+import StateMachine
 
 /// The names that the tables of one level of a query go by. A view of instances calls its own table `instance` as well,
 /// a view of definitions `definition`.

@@ -1,6 +1,6 @@
-import InstalledModules
-import ProcessEngine
+import InstanceRecords
 import Records
+import Synchronization
 
 /// Where the rows of a view are kept, and how its fields are read from there (`Schema`).
 struct ViewTable: Sendable {
@@ -42,15 +42,15 @@ struct ViewTable: Sendable {
         }
     }
 
-    private static let tables = Dictionary(
-        uniqueKeysWithValues: Catalogue.installed.views.map { ($0, ViewTable($0)) }
-    )
+    private static let tables = Mutex<[View: ViewTable]>([:])
 
     static func of(_ view: View) -> ViewTable {
-        guard let table = self.tables[view] else {
-            preconditionFailure("Expected a view of the catalogue, but got '\(view.name)'")
+        self.tables.withLock { tables in
+            if let known = tables[view] { return known }
+            let table = ViewTable(view)
+            tables[view] = table
+            return table
         }
-        return table
     }
 
     /// Whether rows belong to a process instance.

@@ -1,5 +1,5 @@
 package import Identifiers
-import ProcessEngine
+import InstanceRecords
 import SQLite
 
 /// What waits in a group's saved state, for metrics and alarms.

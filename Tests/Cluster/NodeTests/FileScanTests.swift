@@ -1,5 +1,6 @@
 import Foundation
 import Identifiers
+import InstalledModules
 import Logging
 import ProcessEngine
 import RaftCore

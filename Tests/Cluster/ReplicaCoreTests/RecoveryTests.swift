@@ -1,4 +1,5 @@
 import Identifiers
+import InstalledModules
 import Outcomes
 import RaftCore
 import ReplicaCore

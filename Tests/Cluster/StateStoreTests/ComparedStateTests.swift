@@ -1,6 +1,7 @@
 import Comparison
 import Foundation
 import Identifiers
+import InstalledModules
 import ProcessEngine
 import SQLite
 import Testing
@@ -79,7 +80,7 @@ import Testing
 
     @Test func `every table is narrowed down to the row and the field`() throws {
         // A watched name is all key: it has no field that could differ.
-        for (table, _) in Schema.replicatedTables where !["membership", "watched_name"].contains(table) {
+        for (table, _) in Schema.installed.replicatedTables where !["membership", "watched_name"].contains(table) {
             try withFolders { left, right in
                 let key = try texts(
                     "SELECT group_concat(name) FROM pragma_table_info('\(table)') WHERE pk > 0",

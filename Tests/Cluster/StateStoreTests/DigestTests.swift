@@ -3,6 +3,7 @@ import ClusterState
 import Foundation
 import Identifiers
 import Identity
+import InstalledModules
 import Objects
 import Randomness
 import Records
@@ -33,17 +34,17 @@ import Testing
 
     @Test func `every table of the schema is known, and every replicated one counts`() throws {
         let state = try openState()
-        let known = Schema.replicatedTables.map(\.name) + Schema.untrackedTables
+        let known = Schema.installed.replicatedTables.map(\.name) + Schema.untrackedTables
         let tables = try texts("SELECT name FROM sqlite_schema WHERE type = 'table'", state.database)
         #expect(tables.sorted() == known.sorted())
-        #expect(Set(Schema.replicatedTables.map(\.number)).count == Schema.replicatedTables.count)
+        #expect(Set(Schema.installed.replicatedTables.map(\.number)).count == Schema.installed.replicatedTables.count)
 
         try fillEverything(state)
         let digest = state.digest
         try state.commit(Sample.position(1))
         #expect(state.digest == digest)
 
-        for (name, _) in Schema.replicatedTables {
+        for (name, _) in Schema.installed.replicatedTables {
             #expect(try state.database.int64("SELECT count(*) FROM \(name)") ?? 0 > 0, "\(name)")
         }
         #expect(try SQLiteState.recomputeDigest(state.database) == state.digest)
@@ -56,7 +57,7 @@ import Testing
         let before = state.digest
         var seen: Set<StateDigest> = [before]
         var changes = 0
-        for (table, _) in Schema.replicatedTables {
+        for (table, _) in Schema.installed.replicatedTables {
             let key = try texts(
                 "SELECT group_concat(name) FROM pragma_table_info('\(table)') WHERE pk > 0",
                 state.database
@@ -92,7 +93,7 @@ import Testing
         try state.commit(state.position)
         #expect(try SQLiteState.recomputeDigest(state.database) == kept, "\(sql)")
         // Back to the state before, by the road of another history.
-        for (table, _) in Schema.replicatedTables { try state.database.execute("DELETE FROM \(table)") }
+        for (table, _) in Schema.installed.replicatedTables { try state.database.execute("DELETE FROM \(table)") }
         state.forgetRecentRows()
         #expect(state.digest == StateDigest())
         try fillEverything(state)
@@ -139,9 +140,9 @@ import Testing
 
     /// From the rows as the open transaction of SQLite has them.
     private func rowsDigest(_ state: SQLiteState) throws -> StateDigest {
-        let layouts = try RowLayout.read(state.database, numbers: Schema.replicatedTables)
+        let layouts = try RowLayout.read(state.database, numbers: Schema.installed.replicatedTables)
         var rows = ContentHash()
-        for (name, _) in Schema.replicatedTables {
+        for (name, _) in Schema.installed.replicatedTables {
             let layout = try #require(layouts[name])
             let statement = try state.database.prepare("SELECT * FROM \(name)")
             while try statement.step() { rows = rows + statement.rowHash(layout) }

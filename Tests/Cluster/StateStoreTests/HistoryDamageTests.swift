@@ -1,5 +1,6 @@
 import Foundation
 import Identifiers
+import InstalledModules
 import ProcessEngine
 import SQLite
 import Testing

@@ -1,4 +1,5 @@
 import Identifiers
+import InstalledModules
 import Randomness
 import Testing
 

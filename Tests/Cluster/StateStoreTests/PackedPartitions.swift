@@ -1,3 +1,4 @@
+import InstalledModules
 import Records
 import SQLite
 
@@ -15,7 +16,7 @@ extension HistoryFolder {
             let list = wanted.map(String.init).joined(separator: ", ")
             try database.begin()
             let writer = try PackWriter(database)
-            for layout in PackedLayout.all.values {
+            for layout in Schema.installed.packedLayouts {
                 let condition = "FROM \(layout.table.name) WHERE processInstanceKey IN (\(list))"
                 try writer.insert(try Self.rows(layout, try database.prepare("SELECT * \(condition)")))
                 try database.execute("DELETE \(condition)")

@@ -1,3 +1,4 @@
+import InstalledModules
 import ProcessEngine
 import SQLite
 import Testing
@@ -28,7 +29,7 @@ import Testing
     @Test func `the statements of every record find their rows by key or by an index, in its order`() throws {
         let state = try SQLiteState.inMemory()
         var count = 0
-        for record in Schema.records {
+        for record in Schema.installed.records {
             let sql = Schema.sql(record)
             // A row that is all key is never updated.
             let updates = [sql.update(1 << 1)].filter { !$0.contains("SET  WHERE") }

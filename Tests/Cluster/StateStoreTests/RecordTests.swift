@@ -1,4 +1,5 @@
 import Identifiers
+import InstalledModules
 import ProcessEngine
 import Randomness
 import Records
@@ -10,11 +11,11 @@ import Testing
 /// no test of its own for that.
 @Suite struct RecordTests {
     @Test func `tables have numbers and names of their own`() {
-        let tables = Schema.records.map { $0.table }
+        let tables = Schema.installed.records.map { $0.table }
         #expect(Set(tables.map(\.number)).count == tables.count)
         #expect(Set(tables.map(\.name)).count == tables.count)
         #expect(Set(tables.flatMap(\.indexes).map(\.name)).count == tables.flatMap(\.indexes).count)
-        for record in Schema.records {
+        for record in Schema.installed.records {
             let names = Set(record.columns.map(\.name))
             #expect(names.count == record.columns.count, "\(record.table.name)")
             #expect(names.isSuperset(of: record.table.key), "\(record.table.name)")
@@ -24,9 +25,9 @@ import Testing
         }
     }
 
-    @Test(arguments: Schema.records.indices)
+    @Test(arguments: Schema.installed.records.indices)
     func `what is written is read`(position: Int) throws {
-        try Self.check(Schema.records[position], seed: UInt64(position) + 1)
+        try Self.check(Schema.installed.records[position], seed: UInt64(position) + 1)
     }
 
     private static func check<Element: Record>(_ type: Element.Type, seed: UInt64) throws {

@@ -1,5 +1,6 @@
 import Dispatch
 import Identifiers
+import InstalledModules
 import PlainState
 import Randomness
 import Records
@@ -195,7 +196,7 @@ private struct World {
         random = SplitMix64(seed: seed)
         disk = SimulatedDisk(seed: seed)
         state = try Self.open(disk)
-        layouts = try RowLayout.read(state.database, numbers: Schema.replicatedTables)
+        layouts = try RowLayout.read(state.database, numbers: Schema.installed.replicatedTables)
     }
 
     private static func open(_ disk: SimulatedDisk) throws -> SQLiteState {
@@ -364,7 +365,7 @@ private struct World {
                 sum = sum + summer.finish()
             }
         }
-        for record in Schema.records { try add(record) }
+        for record in Schema.installed.records { try add(record) }
         return StateDigest(ContentTracker.Content(rows: sum))
     }
 }

@@ -1,6 +1,7 @@
 import BPMNModel
 import Foundation
 import Identifiers
+import InstalledModules
 import SQLite
 import StateStore
 

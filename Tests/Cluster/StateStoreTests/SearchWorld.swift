@@ -1,4 +1,5 @@
 import Foundation
+import InstalledModules
 import ProcessEngine
 import Randomness
 import SQLite
@@ -46,9 +47,9 @@ final class SearchWorld {
         try FileManager.default.createDirectory(atPath: self.folder, withIntermediateDirectories: true)
         self.live = StateFile(path: self.folder + "/state.db")
         self.database = try Database(path: self.live.path, options: DatabaseOptions(synchronous: .off))
-        for statement in Schema.statements { try self.database.execute(statement) }
+        for statement in Schema.installed.statements { try self.database.execute(statement) }
         try self.database.execute("PRAGMA application_id=\(Schema.applicationID)")
-        try self.database.execute("PRAGMA user_version=\(Schema.level)")
+        try self.database.execute("PRAGMA user_version=\(Schema.installed.level)")
         for kind in EngineRecords.views { self.rows[kind] = [] }
         try self.addDefinitions()
     }

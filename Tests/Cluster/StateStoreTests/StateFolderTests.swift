@@ -1,5 +1,6 @@
 import Foundation
 import Identifiers
+import InstalledModules
 import Synchronization
 import Testing
 

@@ -1,5 +1,6 @@
 import Foundation
 import Identifiers
+import InstalledModules
 import Records
 import SQLite
 import Testing
@@ -270,7 +271,7 @@ import Testing
                 try state.commit(Sample.position(1))
             }
             let path = "\(folder)/\(StateFile.name)"
-            try Database(path: path).setUserVersion(Int32(Schema.level) + 1)
+            try Database(path: path).setUserVersion(Int32(Schema.installed.level) + 1)
 
             let error = try #require(throws: StateStoreError.self) { try SQLiteState(folder: folder) }
             let readerError = try #require(throws: StateStoreError.self) { try StateFile(path: path).openReader() }

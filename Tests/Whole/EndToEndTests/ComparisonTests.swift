@@ -1,4 +1,5 @@
 import Foundation
+import InstalledModules
 import JSON
 import ProcessKit
 import SQLite

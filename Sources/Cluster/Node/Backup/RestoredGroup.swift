@@ -33,7 +33,7 @@ final class RestoredGroup {
     {
         group = snapshot.group
         let historyPath = group == .cluster ? nil : "\(data)/history"
-        let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group)
+        let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group, schema: .installed)
         let incoming = purpose == .salvage ? source : try folder.makeIncoming()
         if purpose != .salvage { try Self.copy(snapshot, from: source, to: incoming) }
         comparedDigests = purpose == .restore ? 0 : 1

@@ -45,9 +45,9 @@ struct RollForward {
         self.progress = progress
         time = backup.manifest.time
         for snapshot in try backup.manifest.snapshots.map({ try SnapshotManifest(encoded: $0) }) {
-            guard snapshot.schemaLevel == Schema.level else {
+            guard snapshot.schemaLevel == Schema.installed.level else {
                 throw NodeFailure(
-                    "Expected a backup of schema level \(Schema.level), but got level \(snapshot.schemaLevel); "
+                    "Expected a backup of schema level \(Schema.installed.level), but got level \(snapshot.schemaLevel); "
                         + "restore it with Thalweg \(backup.manifest.version), which took it"
                 )
             }

@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Glibc
+import InstalledModules
 import ReplicaCore
 import StateStore
 import Synchronization
@@ -106,7 +107,7 @@ final class IncomingFolder: Sendable {
         pacedBy copy: MovePace.Copy? = nil,
         by check: @escaping SnapshotReceiver.Check
     ) async throws {
-        let file = StateFile(path: "\(path)/\(StateFile.name)")
+        let file = StateFile(path: "\(path)/\(StateFile.name)", schema: .installed)
         do {
             try await offload { try check(file, manifest, { copy?.worked(for: $0) }) }
         } catch {

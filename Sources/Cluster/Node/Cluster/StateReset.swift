@@ -1,6 +1,7 @@
 import ClusterTransport
 import Gateway
 package import Identifiers
+import InstalledModules
 package import Logging
 import ProcessEngine
 import RaftCore
@@ -150,7 +151,8 @@ package struct StateReset {
         let states = try StateFolder(
             path: "\(folder.path)/state",
             historyPath: group != EngineGroups.cluster ? "\(folder.path)/history" : nil,
-            group: group
+            group: group,
+            schema: .installed
         )
         let fetch = StateFetch(
             transport: transport,

@@ -1,5 +1,5 @@
 package import Identifiers
-package import ProcessEngine
+package import StateMachine
 
 /// Moves ended instances and the event stream to the history. Used by one thread.
 ///

@@ -1,5 +1,5 @@
 package import Identifiers
-import ProcessEngine
+import StateMachine
 
 /// A part of the history that is not what it was: ended instances or entries of the event stream are missing, or would
 /// be if it were read.

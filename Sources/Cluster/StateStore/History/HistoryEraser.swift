@@ -1,5 +1,6 @@
 import Glibc
 import Identifiers
+import Records
 import SQLite
 
 /// Takes deleted instances out of the history of one member. Used by one thread, that of the archiver.
@@ -118,7 +119,7 @@ package final class HistoryEraser {
             // It may have expired since the page began.
             if folder.contains(start: partition.start), folder.damage(of: partition.start) == nil {
                 do {
-                    let reader = try PartitionReader(folder.path(of: partition.start), vfs: folder.vfs)
+                    let reader = try PartitionReader(folder.path(of: partition.start), folder.schema, vfs: folder.vfs)
                     while page.position < page.roots.count {
                         let roots = page.roots.dropFirst(page.position).prefix(Self.transactionLimit)
                         let instances = try reader.instances(below: roots)
@@ -155,8 +156,8 @@ package final class HistoryEraser {
         try database.execute("PRAGMA secure_delete=ON")
         try database.begin()
         do {
-            try PackWriter(database).remove(Set(instances))
-            for table in HistorySchema.instanceTables {
+            try PackWriter(database).remove(Set(instances), folder.schema)
+            for table in folder.schema.packedLayouts.map(\.table.name) {
                 let removal = try database.prepare("DELETE FROM \(table) WHERE processInstanceKey = ?")
                 for key in instances {
                     try removal.bind(1, key)
@@ -206,12 +207,12 @@ private struct PartitionReader {
     private let rows: Statement
     private let packs: (storage: PackStorage, select: Statement)?
 
-    init(_ path: String, vfs: String?) throws {
+    init(_ path: String, _ schema: Schema, vfs: String?) throws {
         rows = try HistorySchema.openReader(path, vfs: vfs).prepare(instancesBelowRoot)
         let database = try HistorySchema.openReader(path, vfs: vfs)
         // Whoever called others, or was called, is in the tables (`SQLiteState.takeEnded`).
         let select = "SELECT processInstanceKey FROM process_instance WHERE processInstanceKey = ?"
-        packs = try PackStorage.laid(over: database).map { ($0, try database.prepare(select)) }
+        packs = try PackStorage.laid(over: database, schema).map { ($0, try database.prepare(select)) }
     }
 
     /// Those of the roots that the partition has, and what they called.

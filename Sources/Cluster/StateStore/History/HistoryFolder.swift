@@ -23,6 +23,7 @@ package final class HistoryFolder: Sendable {
     }
 
     package let group: GroupID
+    let schema: Schema
     let vfs: String?
     private let folder: String
     private let state = Mutex(State())
@@ -34,15 +35,23 @@ package final class HistoryFolder: Sendable {
     ///   - step: what the state rests on; a history that is not as far has lost something.
     ///   - vfs: name of a registered SQLite file system, nil for the operating system's.
     /// - Throws: `StateStoreError` for files of another version, group or program, `SQLiteError`, `FolderError`.
-    package init(path: String, group: GroupID, generation: UInt64 = 0, step: Int64 = 0, vfs: String? = nil) throws {
+    package init(
+        path: String,
+        group: GroupID,
+        schema: Schema,
+        generation: UInt64 = 0,
+        step: Int64 = 0,
+        vfs: String? = nil
+    ) throws {
         self.group = group
+        self.schema = schema
         self.vfs = vfs
         self.folder = Self.path(in: path, group: group, generation: generation)
         try Folder.make(path)
         try Folder.make("\(path)/\(group)")
         try Folder.make(self.folder)
         let names = try Folder.names(in: self.folder)
-        var survey = HistorySurvey(group: group, vfs: vfs)
+        var survey = HistorySurvey(group: group, schema: schema, vfs: vfs)
         for start in names.compactMap({ Self.start(of: $0, suffix: ".db") }).sorted() {
             try survey.look(at: self.path(of: start), start: start)
         }

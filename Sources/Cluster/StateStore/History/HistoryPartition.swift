@@ -1,5 +1,6 @@
 import Identifiers
-import ProcessEngine
+import InstanceRecords
+import Records
 import SQLite
 
 /// The partition of the history that is written to: one connection, with the live state attached for reading.
@@ -35,9 +36,9 @@ final class HistoryPartition {
             options: DatabaseOptions(access: .create, synchronous: .full, cacheBytes: 1 << 20, vfs: folder.vfs)
         )
         try database.begin()
-        for statement in HistorySchema.statements { try database.execute(statement) }
+        for statement in HistorySchema.statements(folder.schema) { try database.execute(statement) }
         try database.execute("PRAGMA application_id=\(HistorySchema.applicationID)")
-        try database.execute("PRAGMA user_version=\(Schema.level)")
+        try database.execute("PRAGMA user_version=\(folder.schema.level)")
         try HistorySchema.set(.group, Int64(folder.group.rawValue), in: database)
         try HistorySchema.set(.start, partition.start.rawValue, in: database)
         try HistorySchema.set(.end, partition.end.rawValue, in: database)
@@ -82,7 +83,7 @@ final class HistoryPartition {
             """
         self.copies =
             try [database.prepare(definitions)]
-            + HistorySchema.instanceTables.map { table in
+            + folder.schema.packedLayouts.map(\.table.name).map { table in
                 try database.prepare(
                     """
                     INSERT OR REPLACE INTO main.\(table) SELECT source.* FROM temp.batch \
@@ -103,7 +104,7 @@ final class HistoryPartition {
         let database = try HistorySchema.openReader(path, vfs: vfs)
         try Self.attach(live, to: database)
         let keys = try Self.copied(database, of: "main.process_instance")
-        guard let packs = try PackStorage.laid(over: database) else { return keys }
+        guard let packs = try PackStorage.laid(over: database, live.schema) else { return keys }
         return try withExtendedLifetime(packs) { keys + (try Self.copied(database, of: "temp.process_instance")) }
     }
 

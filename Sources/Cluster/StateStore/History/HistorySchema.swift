@@ -1,4 +1,4 @@
-import ProcessEngine
+import InstanceRecords
 import Records
 import SQLite
 
@@ -8,13 +8,10 @@ enum HistorySchema {
     /// The file format's mark (`PRAGMA application_id`): "ThHi". The level (`PRAGMA user_version`) is the state's.
     static let applicationID: Int64 = 0x5468_4869
 
-    /// Tables with rows of instances, found by `processInstanceKey`: all that belong to one.
-    static let instanceTables = copiedRecords.dropFirst().map { $0.table.name }
-
     /// Definitions, and what belongs to instances.
-    private static let copiedRecords: [any Record.Type] =
-        [DefinitionRecord.self]
-        + Schema.records.filter { $0.table.owner.isInstance }
+    private static func copiedRecords(_ schema: Schema) -> [any Record.Type] {
+        [DefinitionRecord.self] + schema.records.filter { $0.table.owner.isInstance }
+    }
 
     private static let ownTables = [
         """
@@ -57,8 +54,8 @@ enum HistorySchema {
     }
 
     /// Everything a new partition needs, in order. Indexes that serve the engine alone are left out.
-    static var statements: [String] {
-        let copied = copiedRecords.flatMap { record in
+    static func statements(_ schema: Schema) -> [String] {
+        let copied = copiedRecords(schema).flatMap { record in
             let sql = Schema.sql(record)
             return [sql.tableCreation] + sql.table.indexes.filter(\.servesSearches).map(sql.indexCreation)
         }
@@ -76,7 +73,7 @@ enum HistorySchema {
     }
 
     /// - Throws: `StateStoreError` for the database of another version or program.
-    static func check(_ database: Database) throws {
+    static func check(_ database: Database, _ schema: Schema) throws {
         let application = try database.int64("PRAGMA application_id") ?? 0
         guard application == self.applicationID else {
             throw StateStoreError(
@@ -86,10 +83,10 @@ enum HistorySchema {
             )
         }
         let level = try database.userVersion()
-        guard level <= Schema.level else {
+        guard level <= schema.level else {
             throw StateStoreError(
                 .newerSchema,
-                "Expected a partition of schema level \(Schema.level) or older at '\(database.path)', but got level "
+                "Expected a partition of schema level \(schema.level) or older at '\(database.path)', but got level "
                     + "\(level)"
             )
         }

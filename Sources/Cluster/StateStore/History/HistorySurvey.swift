@@ -10,6 +10,7 @@ struct HistorySurvey {
     }
 
     let group: GroupID
+    let schema: Schema
     let vfs: String?
     /// Those that are there, sound or not.
     private(set) var files: Set<GroupTime> = []
@@ -19,8 +20,9 @@ struct HistorySurvey {
     private var found: [GroupTime: HistoryFolder.Partition] = [:]
     private var newest: Newest?
 
-    init(group: GroupID, vfs: String?) {
+    init(group: GroupID, schema: Schema, vfs: String?) {
         self.group = group
+        self.schema = schema
         self.vfs = vfs
     }
 
@@ -67,7 +69,7 @@ struct HistorySurvey {
             self.leftovers.append(start)
             return
         }
-        try HistorySchema.check(database)
+        try HistorySchema.check(database, self.schema)
         let group = try HistorySchema.value(.group, in: database)
         guard group == Int64(self.group.rawValue) else {
             throw StateStoreError(

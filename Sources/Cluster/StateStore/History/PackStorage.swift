@@ -95,17 +95,17 @@ final class PackStorage {
 
     /// Lays the packed rows of a partition over the tables of a connection, for whoever reads it once.
     /// - Returns: what has to live as long as statements run; nil if the partition has no packs.
-    static func laid(over database: Database) throws -> PackStorage? {
+    static func laid(over database: Database, _ schema: Schema) throws -> PackStorage? {
         guard try database.int64(probe) != nil else { return nil }
         let packs = PackStorage(database, partition: 0, cache: PackCache())
-        try packs.layOverTables(of: database)
+        try packs.layOverTables(of: database, schema)
         return packs
     }
 
     /// Statements of the connection read packed rows in place of those in the tables of the same names.
-    func layOverTables(of database: Database) throws {
+    func layOverTables(of database: Database, _ schema: Schema) throws {
         try database.execute("PRAGMA query_only=OFF")
-        for layout in PackedLayout.all.values {
+        for layout in schema.packedLayouts {
             try database.addVirtualTable(layout.table.name) { [unowned self] in PackTable(layout, self) }
         }
         try database.execute("PRAGMA query_only=ON")

@@ -51,9 +51,9 @@ final class PackWriter {
     }
 
     /// Takes the rows of some instances out of all packs.
-    func remove(_ instances: Set<Int64>) throws {
+    func remove(_ instances: Set<Int64>, _ schema: Schema) throws {
         let packs = PackStorage(database, partition: 0, cache: PackCache())
-        for layout in PackedLayout.all.values {
+        for layout in schema.packedLayouts {
             var changed: Set<Int64> = []
             for instance in instances {
                 for head in try packs.packs(layout, instance: instance) where !changed.contains(head.key) {

@@ -1,4 +1,3 @@
-import InstalledModules
 import Records
 
 /// What packed rows of a table have to know of it.
@@ -12,7 +11,7 @@ struct PackedLayout: Sendable {
     /// Columns by which searches find few rows: most have nothing there. Each pack says what it may have in them.
     let searchedColumns: Set<Int>
 
-    private init(_ table: Table, _ columns: [Column]) {
+    init(_ table: Table, _ columns: [Column]) {
         func position(_ name: String) -> Int {
             guard let position = columns.firstIndex(where: { $0.name == name && $0.type == .integer }) else {
                 preconditionFailure("Expected an integer in the column \(name) of the table \(table.name)")
@@ -28,16 +27,5 @@ struct PackedLayout: Sendable {
         self.instanceColumn = position(owner)
         let searched = table.indexes.filter { $0.servesSearches && $0.condition != nil }.map { $0.parts[0].column }
         self.searchedColumns = Set(columns.indices.filter { searched.contains(columns[$0].name) })
-    }
-
-    /// Of the tables with rows of instances, by number.
-    static let all = Dictionary(
-        uniqueKeysWithValues: Schema.records.filter { $0.table.owner.isInstance }
-            .map { ($0.table.number, PackedLayout($0.table, $0.columns)) }
-    )
-
-    static func of(_ number: UInt64) -> PackedLayout {
-        guard let layout = all[number] else { preconditionFailure("Expected a table of instances, but got \(number)") }
-        return layout
     }
 }

@@ -1,2 +1,3 @@
-/// Records, events and commands are declared in words of the state machine: whoever speaks of the engine needs both.
+/// The engine is declared in terms of its records and of the state machine, so its users need all three.
+@_exported public import InstanceRecords
 @_exported public import StateMachine

@@ -1,25 +1,5 @@
 package import Records
 
-/// A set of variables as one JSON object, already checked: the raw bytes of each value by name, in document order.
-package struct VariableDocument: Hashable, Sendable {
-    package struct Entry: Hashable, Sendable {
-        package var name: String
-        /// One JSON value, UTF-8, in canonical form (`CanonicalJSON`): values are compared, hashed and shown by it.
-        package var value: [UInt8]
-
-        package init(name: String, value: [UInt8]) {
-            self.name = name
-            self.value = value
-        }
-    }
-
-    package var entries: [Entry]
-
-    package init(_ entries: [Entry] = []) { self.entries = entries }
-
-    package var isEmpty: Bool { entries.isEmpty }
-}
-
 /// One file of a deployment.
 package struct DeploymentResource: Hashable, Sendable {
     package var name: String

@@ -130,9 +130,11 @@ enum EventBehaviors {
         LoopBehavior.self, CompensationEvent.self, VariableChanges.self, KeptSignal.self,
     ]
 
-    static let resumable = Dictionary(
-        uniqueKeysWithValues: (waiting.compactMap { $0 as? any Resumable.Type } + resumedApart).map { ($0.number, $0) }
-    )
+    static let resumable = {
+        let kinds = waiting.compactMap { $0 as? any Resumable.Type } + resumedApart
+        precondition(Set(kinds.map { $0.number }) == Step.resumableEvents, "Update Step.resumableEvents")
+        return Dictionary(uniqueKeysWithValues: kinds.map { ($0.number, $0) })
+    }()
 }
 
 extension Element {

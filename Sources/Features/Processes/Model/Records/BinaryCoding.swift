@@ -1,29 +1,5 @@
 package import Records
 
-extension VariableDocument: PackedValue {
-    package var heldBytes: Int { entries.reduce(0) { $0 + $1.name.utf8.count + $1.value.count } }
-
-    package func write(to writer: inout ByteWriter) {
-        writer.write(UInt64(entries.count))
-        for entry in entries {
-            writer.write(entry.name)
-            writer.write(entry.value)
-        }
-    }
-
-    package init(from reader: inout ByteReader) throws {
-        self.init(try reader.list { .init(name: try $0.string(), value: try $0.byteArray()) })
-    }
-}
-
-extension ByteWriter {
-    package mutating func write(_ value: VariableDocument) { value.write(to: &self) }
-}
-
-extension ByteReader {
-    package mutating func variables() throws -> VariableDocument { try VariableDocument(from: &self) }
-}
-
 extension Transfer: PackedValue {
     package var heldBytes: Int {
         switch self {
@@ -98,62 +74,5 @@ extension Transfer: PackedValue {
         case 61: self = .setting(try SettingChanged(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }
-    }
-}
-
-extension Step: BinaryCodable {
-    package func write(to writer: inout ByteWriter) {
-        switch self {
-        case .enter(let element, let flow, let scope):
-            writer.write(UInt8(0))
-            writer.write(element)
-            writer.write(flow)
-            writer.write(scope)
-        case .activate(let key): writer.writeStep(1, key)
-        case .complete(let key): writer.writeStep(2, key)
-        case .terminate(let key): writer.writeStep(3, key)
-        case .childEnded(let scope): writer.writeStep(4, scope)
-        case .resume(let event, let key):
-            writer.write(UInt8(5))
-            writer.write(event)
-            writer.write(key)
-        case .calledInstanceEnded(let instance): writer.writeStep(6, instance)
-        case .terminateChildren(let scope): writer.writeStep(7, scope)
-        case .terminateFurther(let scope, let last):
-            writer.writeStep(8, scope)
-            writer.write(last)
-        }
-    }
-
-    package init(from reader: inout ByteReader) throws {
-        switch try reader.byte() {
-        case 0:
-            self = .enter(
-                element: try reader.int32(),
-                flow: try reader.optional { try $0.int32() },
-                scope: try reader.key()
-            )
-        case 1: self = .activate(try reader.key())
-        case 2: self = .complete(try reader.key())
-        case 3: self = .terminate(try reader.key())
-        case 4: self = .childEnded(scope: try reader.key())
-        case 5:
-            let event = try reader.byte()
-            guard EventBehaviors.resumable[event] != nil else {
-                throw DecodingFailure("Expected a kind of event that goes on later, but got \(event)")
-            }
-            self = .resume(event: event, try reader.key())
-        case 6: self = .calledInstanceEnded(instance: try reader.key())
-        case 7: self = .terminateChildren(scope: try reader.key())
-        case 8: self = .terminateFurther(scope: try reader.key(), after: try reader.key())
-        case let other: throw DecodingFailure("Expected a step of kind 0 to 8, but got \(other)")
-        }
-    }
-}
-
-extension ByteWriter {
-    mutating func writeStep(_ kind: UInt8, _ key: Key) {
-        write(kind)
-        write(key)
     }
 }

@@ -1,4 +1,4 @@
-import Identifiers
+package import Identifiers
 package import Records
 
 /// What a group knows of where slots are: one row, and none in a cluster that never had more than one group of
@@ -143,4 +143,17 @@ extension RecordStore {
     }
 
     package func slotMove() throws -> SlotMoveRecord? { try rows(SlotMoveRecord.self).get(SlotMoveRecord.only) }
+}
+
+extension RecordStore {
+    /// Writes the slots of the groups from 1 to `count` into the new state of one of them, or of the cluster's group,
+    /// and the groups themselves where they have to be known. One group alone is not written down.
+    package func foundInstanceGroups(_ count: Int, in group: GroupID) throws {
+        guard count > 1, Int(group.rawValue) <= count else { return }
+        try rows(SlotTableRecord.self).insert(SlotTableRecord(SlotTable(founded: count)))
+        guard [EngineGroups.cluster, EngineGroups.instances].contains(group) else { return }
+        for number in 1...count {
+            try rows(GroupPlacementRecord.self).insert(GroupPlacementRecord(group: GroupID(UInt32(number))))
+        }
+    }
 }

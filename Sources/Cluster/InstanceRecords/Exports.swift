@@ -1,0 +1,2 @@
+/// Records are declared in terms of the state machine, so their users need both.
+@_exported public import StateMachine
