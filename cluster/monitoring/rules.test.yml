@@ -110,7 +110,7 @@ tests:
           - exp_labels: {job: thalweg, severity: warning}
             exp_annotations:
               summary: Requests fail through a fault of the server.
-              runbook_url: docs/operations.md#what-to-do-about-which-error
+              runbook_url: docs/reference/errors.md#http-errors
   - interval: 1m
     input_series:
       - {series: 'thalweg_notifications_total{instance="a",job="thalweg",result="failed"}', values: 0x20 1+1x30}

@@ -63,7 +63,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Requests fail through a fault of the server."
-          runbook_url: docs/operations.md#what-to-do-about-which-error
+          runbook_url: docs/reference/errors.md#http-errors
       - alert: ThalwegNotificationsFail
         expr: sum by (job, channel) (rate(thalweg_notifications_total{result="failed"}[5m])) > 0
         for: 10m

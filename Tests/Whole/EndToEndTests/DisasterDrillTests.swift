@@ -2,7 +2,7 @@ import JSON
 import ProcessKit
 import Testing
 
-/// The drills of docs/recovery.md in their short form: machines are lost for good under load.
+/// The drills of docs/guides/recovery.md in their short form: machines are lost for good under load.
 @Suite(.serialized) struct DisasterDrillTests {
     @Test(arguments: ["node-lost", "site-lost-2-2-1", "main-site-lost", "majority-recovered", "all-disks-lost"])
     func `a loss is noticed and made good, and costs no more than was announced`(name: String) async throws {

@@ -2,8 +2,8 @@ import Foundation
 import ProcessKit
 import Testing
 
-/// The tutorial of docs/operations.md and the procedures of docs/recovery.md, as they stand there, with three network
-/// namespaces as machines.
+/// Runs the manual's pages on clusters, backups and recovery as they are written, with three network namespaces as
+/// machines.
 @Suite
 struct ThreeMachinesTests {
     private static let namespaces = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
@@ -16,17 +16,22 @@ struct ThreeMachinesTests {
     @Test(
         .enabled(if: Self.hasNamespaces, "network, mount and process namespaces need root"),
         .timeLimit(.minutes(5)),
-        arguments: [("getting-started/first-cluster.md", "node 4 is a voter"), ("guides/recovery.md", "node 3 is removed")]
+        arguments: [
+            (["getting-started/first-cluster.md"], "node 4 is a voter"),
+            (["guides/backup.md", "guides/recovery.md"], "node 3 is removed"),
+        ]
     )
-    func `the tutorial with three machines works literally`(document: String, expected: String) async throws {
+    func `the tutorial with three machines works literally`(pages: [String], expected: String) async throws {
         let folder = try Locations.temporaryFolder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let programs = Locations.binary.split(separator: "/").dropLast().reduce(into: "") { $0 += "/\($1)" }
 
+        let documents = pages.map { "\(Locations.package)/docs/\($0)" }.joined(separator: ":")
+
         let result = try await run(
             Self.namespaces + [
                 "\(Locations.package)/Tests/Whole/EndToEndTests/Scripts/three-machines",
-                "\(Locations.package)/docs/\(document)", programs, Locations.package, folder,
+                documents, programs, Locations.package, folder,
             ],
             seconds: 240
         )
