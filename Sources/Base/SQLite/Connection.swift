@@ -20,6 +20,7 @@ final class Connection: @unchecked Sendable {
     init(path: String, options: DatabaseOptions) throws {
         configuration
         var flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE
+        if options.acceptsURI { flags |= SQLITE_OPEN_URI }
         switch options.access {
         case .readOnly: flags |= SQLITE_OPEN_READONLY
         case .readWrite: flags |= SQLITE_OPEN_READWRITE

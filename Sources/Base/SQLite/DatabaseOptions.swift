@@ -41,6 +41,8 @@ package struct DatabaseOptions: Sendable, Hashable {
     package var autocheckpointPages: Int
     /// The file system interface to use; nil is the operating system's.
     package var vfs: String?
+    /// Whether the path may be a `file:` URI, whose parameters override these options.
+    package var acceptsURI = false
 
     package init(
         access: Access = .create,

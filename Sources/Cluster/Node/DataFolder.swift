@@ -112,7 +112,7 @@ package final class DataFolder: Sendable {
         }
     }
 
-    static func lockFolder(_ path: String) throws -> Int32 {
+    package static func lockFolder(_ path: String) throws -> Int32 {
         let descriptor = open("\(path)/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else {
             throw DataFolderError("Expected to open '\(path)/lock', but got: \(lastError()); check its permissions")

@@ -26,7 +26,7 @@ extension DataFolder {
     }
 
     /// The first line of a small file; nil if there is none.
-    static func readText(_ path: String) -> String? {
+    package static func readText(_ path: String) -> String? {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
@@ -38,7 +38,7 @@ extension DataFolder {
     }
 
     /// Writes a small file so that it is there in full or not at all, whatever happens.
-    static func writeDurably(_ text: String, to name: String, in folder: String) throws {
+    package static func writeDurably(_ text: String, to name: String, in folder: String) throws {
         try writeDurably(Array(text.utf8), to: name, in: folder)
     }
 

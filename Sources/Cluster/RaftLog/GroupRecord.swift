@@ -1,5 +1,5 @@
 import Checksum
-import Identifiers
+package import Identifiers
 import RaftCore
 
 /// The bytes in which a group's incarnation, hard state, snapshot and state generation are kept, version 2:
@@ -8,7 +8,7 @@ import RaftCore
 /// term, auto-leave (1 byte), four lists of members (4 bytes count, 8 a member), state generation, checksum (4) over
 /// the group and all before it. Numbers are little-endian and of 8 bytes unless said otherwise. No segment has records
 /// of version 1.
-enum GroupRecord {
+package enum GroupRecord {
     static let version: UInt8 = 2
     /// More members than this in one list are taken for damage.
     private static let memberLimit = 1024
@@ -39,7 +39,7 @@ enum GroupRecord {
     /// The group as it was written, without its last index and term, which the entries tell.
     ///
     /// - Throws: `.corrupted` for damaged bytes, `.newerVersion` for sound ones of a newer release.
-    static func decode(_ bytes: [UInt8], of group: GroupID) throws(RaftLogError) -> GroupStatus {
+    package static func decode(_ bytes: [UInt8], of group: GroupID) throws(RaftLogError) -> GroupStatus {
         guard let version = Self.checkedVersion(bytes, of: group) else { throw Self.damaged(group) }
         guard version <= Self.version else {
             let message = "Expected a group record of at most version \(Self.version), but got version \(version)"

@@ -147,7 +147,7 @@ package final class GroupMachine {
             return .closed
         }
         guard let known = try state.answeredRequest(request.id) else { return .none }
-        guard known.commandHash == CommandHash.of(request.command) else {
+        guard known.commandHash == CommandHash.of(request.command) || known.commandHash == CommandHash.unknown else {
             throw Rejection(
                 .alreadyExists,
                 "Expected the same request as before under idempotency key \(request.id), but got another one; "

@@ -61,6 +61,9 @@ extension Command: CustomStringConvertible {
 
 /// A hash of a command that is the same on every node and after a restart, and whoever asks for it.
 package enum CommandHash {
+    /// In a receipt that was imported from a release with other hashes. It matches every command.
+    package static let unknown: Int64 = 0
+
     package static func of(_ command: Command) -> Int64 {
         if let known = command.knownHash { return known }
         var writer = ByteWriter()
