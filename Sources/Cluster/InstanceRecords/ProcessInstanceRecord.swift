@@ -203,7 +203,7 @@ extension View {
             ViewField("migratedDate", .date, isNullable: true, in: []),
         ],
         filters: [
-            ("variables", .variables),
+            ("variables", .variables(.variable)),
             ("tags", .tags),
             ("elementId", .related(.elementInstance, "elementId")),
             ("elementInstanceState", .related(.elementInstance, "state")),

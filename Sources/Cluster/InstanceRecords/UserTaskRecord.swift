@@ -161,7 +161,7 @@ extension View {
         filters: [
             ("candidateGroup", .listMember("candidateGroups")),
             ("candidateUser", .listMember("candidateUsers")),
-            ("processInstanceVariables", .variables),
+            ("processInstanceVariables", .variables(.variable)),
             ("localVariables", .unsupported),
             ("tags", .tags),
         ],

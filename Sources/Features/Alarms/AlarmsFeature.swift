@@ -1,5 +1,6 @@
 import Alarms
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 package import StateMachine
 
 /// Failure detection, alarms and their notifications.
@@ -7,4 +8,6 @@ package struct AlarmsFeature: Feature {
     package init() {}
 
     package var module: Module? { .alarms }
+
+    package var routes: [Route] { NodeHealthRoutes.routes + AlarmRoutes.routes }
 }

@@ -1,6 +1,9 @@
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 
 /// Job bundles: YAML files that compile to processes.
 package struct BundlesFeature: Feature {
     package init() {}
+
+    package var routes: [Route] { BundleRoutes.routes }
 }

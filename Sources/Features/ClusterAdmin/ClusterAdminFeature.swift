@@ -1,5 +1,6 @@
 import ClusterState
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 package import StateMachine
 
 /// Operating the cluster: members, groups, placement and the feature level.
@@ -7,4 +8,11 @@ package struct ClusterAdminFeature: Feature {
     package init() {}
 
     package var module: Module? { .clusterState }
+
+    package var routes: [Route] {
+        [
+            ClusterRoutes.routes, AdministrationRoutes.routes, NodeRoutes.routes, PlacementRoutes.routes,
+            ComparisonRoutes.routes, QuarantineRoutes.routes,
+        ].flatMap { $0 }
+    }
 }

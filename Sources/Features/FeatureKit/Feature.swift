@@ -1,3 +1,4 @@
+package import HTTPAPI
 package import StateMachine
 
 /// What a feature adds to the product. Every part is optional, and is computed only when needed: a server builds no
@@ -5,8 +6,21 @@ package import StateMachine
 package protocol Feature: Sendable {
     /// Replicated records, events and commands.
     var module: Module? { get }
+
+    /// Operations of the HTTP API.
+    var routes: [Route] { get }
+
+    /// Which rows of its views a caller may see.
+    var viewRules: [ViewRule] { get }
 }
 
 extension Feature {
     package var module: Module? { nil }
+    package var routes: [Route] { [] }
+    package var viewRules: [ViewRule] { [] }
+}
+
+extension [any Feature] {
+    /// What a server with these features serves.
+    package var apiContent: APIContent { APIContent(routes: flatMap(\.routes), viewRules: flatMap(\.viewRules)) }
 }

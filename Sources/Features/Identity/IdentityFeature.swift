@@ -1,4 +1,5 @@
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 import Identity
 package import StateMachine
 
@@ -7,4 +8,15 @@ package struct IdentityFeature: Feature {
     package init() {}
 
     package var module: Module? { .identity }
+
+    package var routes: [Route] {
+        [
+            LoginRoutes.routes, EntityRoutes.routes, AuthorizationRoutes.routes, AuditRoutes.routes,
+        ].flatMap { $0 }
+    }
+
+    package var viewRules: [ViewRule] {
+        let scope: ViewRule.Scope = { viewer, _, _ in viewer.access.isConfined ? viewer.ofOwnTenants : [] }
+        return [ViewRule(.auditLog, scope: scope) { $0.granted(.readAudit, on: "category") }]
+    }
 }

@@ -1,4 +1,5 @@
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 import Objects
 package import StateMachine
 
@@ -7,4 +8,13 @@ package struct ObjectsFeature: Feature {
     package init() {}
 
     package var module: Module? { .objects }
+
+    package var routes: [Route] { ObjectRoutes.routes + DocumentRoutes.routes }
+
+    package var viewRules: [ViewRule] {
+        [
+            ViewRule(.object, needs: .readObject, on: "collection"),
+            ViewRule(.collection, needs: .readObject, on: "name"),
+        ]
+    }
 }

@@ -1,4 +1,5 @@
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 import ProcessEngine
 package import StateMachine
 
@@ -7,4 +8,17 @@ package struct ProcessesFeature: Feature {
     package init() {}
 
     package var module: Module? { .processEngine }
+
+    package var routes: [Route] {
+        [
+            DeploymentRoutes.routes, ResourceRoutes.routes, ProcessDefinitionRoutes.routes,
+            ProcessInstanceRoutes.routes, InstanceChangeRoutes.routes, InstanceViewRoutes.routes,
+            ElementInstanceRoutes.routes, ElementStatisticsRoutes.routes, WaitStateRoutes.routes, JobRoutes.routes,
+            UserTaskRoutes.routes, IncidentRoutes.routes, VariableRoutes.routes, MessageRoutes.routes,
+            SignalRoutes.routes, ConditionRoutes.routes, ExpressionRoutes.routes, BatchRoutes.routes,
+            SettingRoutes.routes, EventRoutes.routes,
+        ].flatMap { $0 }
+    }
+
+    package var viewRules: [ViewRule] { ProcessViewRules.all }
 }

@@ -1,4 +1,5 @@
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 import Runners
 package import StateMachine
 
@@ -7,4 +8,14 @@ package struct RunnersFeature: Feature {
     package init() {}
 
     package var module: Module? { .runners }
+
+    package var routes: [Route] { RunnerRoutes.routes + WholeLogRoutes.routes + ConnectionRoutes.routes }
+
+    package var viewRules: [ViewRule] {
+        [
+            ViewRule(.jobLog, needs: .readInstance, on: "processDefinitionId"),
+            ViewRule(.lock) { $0.all(if: $0.access.allows(.readInstance)) },
+            ViewRule(.connection) { $0.access.allows(.updateSystem) ? [] : $0.granted(.listConnection, on: "name") },
+        ]
+    }
 }

@@ -1,4 +1,5 @@
-package import FeatureKit
+import FeatureKit
+package import HTTPAPI
 import Schedules
 package import StateMachine
 
@@ -7,4 +8,14 @@ package struct SchedulesFeature: Feature {
     package init() {}
 
     package var module: Module? { .schedules }
+
+    package var routes: [Route] { ScheduleRoutes.routes + WebhookRoutes.routes }
+
+    package var viewRules: [ViewRule] {
+        [
+            ViewRule(.schedule, needs: .readInstance, on: "processDefinitionId"),
+            ViewRule(.scheduleRun, needs: .readInstance, on: "processDefinitionId"),
+            ViewRule(.calendar) { $0.all(if: $0.access.allowsSome(.readInstance)) },
+        ]
+    }
 }

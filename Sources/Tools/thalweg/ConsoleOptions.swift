@@ -1,6 +1,7 @@
 import ArgumentParser
 import Fleet
 import Foundation
+import Gateway
 import HTTPAPI
 import Node
 
@@ -47,16 +48,16 @@ struct ConsoleOptions: ParsableArguments {
     }
 
     /// If it fails, the node is stopped.
-    func services(of node: ThalwegNode, data: String) async throws -> ConsoleServices {
-        var services = ConsoleServices()
-        (services.name, services.colour) = (consoleName, consoleColour.flatMap(ClusterColour.init))
-        services.addresses = consoleUrl.compactMap(Origin.init)
-        (services.changes, services.inspection) = (node.changes, node.inspection)
-        guard !fleetAllow.isEmpty else { return services }
+    func configure(_ api: inout HTTPAPIConfiguration, of node: ThalwegNode, data: String) async throws {
+        (api.console.name, api.console.colour) = (consoleName, consoleColour)
+        api.console.addresses = consoleUrl.compactMap(Origin.init).map(\.description)
+        api.services[(any ChangeGateway).self] = node.changes
+        api.services[(any InspectionGateway).self] = node.inspection
+        guard !fleetAllow.isEmpty else { return }
         let path = "\(data)/\(Self.fleetFile)"
         do {
             let stored = FileManager.default.fileExists(atPath: path) ? try Data(contentsOf: URL(filePath: path)) : nil
-            services.fleet = try FleetBook(
+            api.services[FleetBook.self] = try FleetBook(
                 allowed: fleetAllow.compactMap(Origin.Pattern.init),
                 stored: stored.map { Array($0) }
             ) {
@@ -66,6 +67,5 @@ struct ConsoleOptions: ParsableArguments {
             await node.stop()
             throw ServeFailure("thalweg cannot read '\(path)' (\(error)); remove it, and add the clusters again")
         }
-        return services
     }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Authentication
 import Glibc
-import HTTPAPI
+import IdentityFeature
 import Logging
 import Node
 

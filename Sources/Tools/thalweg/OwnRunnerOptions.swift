@@ -1,12 +1,16 @@
 import ArgumentParser
 import Authentication
 import CommandLineClient
+import FeatureKit
 import Foundation
 import Gateway
 import Glibc
 import HTTPAPI
+import IdentityFeature
+import InstalledFeatures
 import Logging
 import Node
+import RunnersFeature
 import ServiceLifecycle
 
 /// Whether a node does built-in jobs itself, and its key for the secrets of connections.
@@ -80,7 +84,7 @@ struct OwnRunnerOptions: ParsableArguments {
         }
     }
 
-    func services(data: String, logRetention: Duration) throws -> RunnerServices {
+    func services(data: String, logRetention: Duration) throws -> Services {
         for folder in runnerAllowFolder {
             let own = [data] + (secretsKeyFile.map { [$0] } ?? [])
             guard !own.contains(where: { Self.lies($0, in: folder) }), !Self.lies(folder, in: data) else {
@@ -89,10 +93,12 @@ struct OwnRunnerOptions: ParsableArguments {
                 )
             }
         }
-        var services = RunnerServices()
-        services.logRetention = logRetention
-        services.secrets = try secretsKeyFile.map { try Self.keys(in: $0, data: data) }
-        services.test = { [settings] in await settings.test(connection: $0) }
+        var runners = RunnerServices()
+        runners.logRetention = logRetention
+        runners.test = { [settings] in await settings.test(connection: $0) }
+        var services = Services()
+        services[RunnerServices.self] = runners
+        services[SecretBox.self] = try secretsKeyFile.map { try Self.keys(in: $0, data: data) }
         return services
     }
 
@@ -127,23 +133,22 @@ struct OwnRunnerOptions: ParsableArguments {
     func runner(of node: ThalwegNode, _ api: inout HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger)
         -> [any Service]
     {
-        api.runners.wholeLogs = node.inspection
+        api.services[(any JobLogGateway).self] = node.inspection
         guard isOn else { return [] }
         let token = SecretHash.randomText(bytes: 32)
         var access = Gatekeeper.Settings()
         (access.hasTenants, access.runner) = (hasTenants, (token, settings.jobTypes))
         let gate = Gatekeeper(access, identities: node.identities, commands: node.commands, logger: logger)
         var configuration = HTTPAPIConfiguration(port: 0)
-        (configuration.runners, configuration.blobs) = (api.runners, api.blobs)
+        configuration.services = api.services
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
         let door = HTTPAPI.makeServer(
+            serving: installedFeatures.apiContent,
             configuration: configuration,
             commands: node.commands,
             queries: node.queries,
             status: node.status,
-            health: node.health,
             administration: node.administration,
-            identities: node.identities,
             gate: gate,
             logger: logger,
             onServerRunning: { listening.yield($0) }
@@ -151,7 +156,7 @@ struct OwnRunnerOptions: ParsableArguments {
         let supervisor = RunnerSupervisor(settings, token: token) {
             logger.warning("news of the runner", metadata: ["runner": "\($0)"])
         }
-        api.runners.metrics = { supervisor.metricsText }
+        api.metrics.append { supervisor.metricsText }
         return [LastAuditEntries(gate: gate), door, OwnRunner(supervisor: supervisor, ports: ports)]
     }
 }

@@ -1,8 +1,12 @@
 import ArgumentParser
 import CommandLineClient
+import FeatureKit
 import Foundation
+import Gateway
 import Glibc
 import HTTPAPI
+import IdentityFeature
+import InstalledFeatures
 import Logging
 import Node
 import ServiceLifecycle
@@ -291,20 +295,23 @@ struct ServeCommand: AsyncParsableCommand {
         } catch {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
-        api.blobs = node.blobs
+        api.services[(any BlobGateway).self] = node.blobs
+        api.services[(any HealthGateway).self] = node.health
+        api.services[(any IdentityGateway).self] = node.identities
+        api.metrics.append { [hasTenants = access.login.multiTenancy] in node.health.metricsText(hasTenants: hasTenants)
+        }
         api.pollsForAnswers = node.isSingle
         let gate = try await access.login.gate(of: node, data: data, isLocal: access.isLocal(host: host), logger)
         let ownRunner = runner.runner(of: node, &api, hasTenants: access.login.multiTenancy, logger)
+        try await console.configure(&api, of: node, data: data)
         let server = HTTPAPI.makeServer(
+            serving: installedFeatures.apiContent,
             configuration: api,
             commands: node.commands,
             queries: node.queries,
             status: node.status,
-            health: node.health,
             administration: node.administration,
-            identities: node.identities,
             gate: gate,
-            console: try await console.services(of: node, data: data),
             logger: logger,
             onServerRunning: { [api] port in
                 node.setPort(port)
@@ -348,7 +355,7 @@ struct ServeCommand: AsyncParsableCommand {
     private func apiConfiguration() throws -> HTTPAPIConfiguration {
         var api = try access.configuration(host: host, port: port)
         api.spoolPath = "\(data)/spool"
-        api.runners = try runner.services(data: data, logRetention: retentionDuration())
+        api.services = try runner.services(data: data, logRetention: retentionDuration())
         api.inheritedSocket = RestartInPlace.takeSocket()
         return api
     }

@@ -1,4 +1,5 @@
 import HTTPAPI
+import IdentityFeature
 import Logging
 import Node
 import ServiceLifecycle

@@ -60,9 +60,11 @@ package struct HTTPAPIConfiguration: Sendable {
     package var hostNames: Set<String> = ["localhost"]
     /// The Camunda version whose API is served; clients choose their features by it (`gatewayVersion`).
     package var compatibleVersion: String
-    package var runners = RunnerServices()
-    /// Nil for a server that keeps no large objects.
-    package var blobs: (any BlobGateway)?
+    package var console = ConsoleSettings()
+    /// What the routes of features use. A route whose service is missing responds with 501.
+    package var services = Services()
+    /// Each adds to `/metrics`, in the Prometheus text format.
+    package var metrics: [@Sendable () -> String] = []
     /// Whether an event loop stays awake for the answer to a client that has the server to itself. Not for members of a
     /// cluster: their answers take longer, and their other threads need the cores.
     package var pollsForAnswers = false

@@ -11,7 +11,9 @@ import Testing
 
         let listed = Set(text.matches(of: #/(?m)^\| `([A-Z]+) (/[^`? ]*)/#).map { "\($0.1) \(prefix)\($0.2)" })
 
-        let operations = HTTPAPI.routes.filter { $0.pattern.hasPrefix(prefix) && !$0.pattern.hasSuffix("openapi.json") }
+        let operations = installedRoutes.filter {
+            $0.pattern.hasPrefix(prefix) && !$0.pattern.hasSuffix("openapi.json")
+        }
         let served = Set(operations.map(\.name))
         #expect(served.subtracting(listed).isEmpty, "add them to docs/reference/api.md")
         #expect(listed.subtracting(served).isEmpty)

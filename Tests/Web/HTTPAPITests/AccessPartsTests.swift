@@ -2,6 +2,8 @@ import ProcessEngine
 import Testing
 
 @testable import HTTPAPI
+@testable import IdentityFeature
+@testable import RunnersFeature
 
 @Suite struct AccessPartsTests {
     private static let rows = ["ada", "bob", "a*b", nil, "bob"].enumerated().map { place, name in

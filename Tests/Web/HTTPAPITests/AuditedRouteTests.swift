@@ -2,29 +2,30 @@ import Identity
 import Testing
 
 @testable import HTTPAPI
+@testable import IdentityFeature
 
 /// How the audit log calls each route, and where it keeps its entries.
 @Suite struct AuditedRouteTests {
-    private static let changes = HTTPAPI.routes.filter { $0.manual?.isListed == true && AuditedRoute($0).isChange }
+    private static let changes = installedRoutes.filter { $0.isDocumented && AuditedRoute($0).isChange }
 
     @Test(arguments: [
-        ("PUT roles/{id}/users/{member}", "ASSIGN ROLE ADMIN ADMINISTRATION"),
-        ("DELETE tenants/{id}/groups/{member}", "UNASSIGN TENANT ADMIN ADMINISTRATION"),
-        ("POST ~/cluster/placement/move", "UPDATE RESOURCE ADMIN ADMINISTRATION"),
-        ("POST ~/session", "CREATE USER ADMIN ACCESS"),
-        ("POST user-tasks/{userTaskKey}/assignment", "ASSIGN USER_TASK USER_TASKS PROCESSES"),
-        ("PUT ~/objects/{collection}/{name}", "UPDATE RESOURCE DEPLOYED_RESOURCES PROCESSES"),
-        ("DELETE ~/objects/{collection}/{name}", "DELETE RESOURCE DEPLOYED_RESOURCES PROCESSES"),
-        ("PUT ~/connections/{name}", "UPDATE RESOURCE DEPLOYED_RESOURCES PROCESSES"),
-        ("POST cluster-variables/global", "CREATE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
-        ("POST cluster-variables/tenants/{tenantId}", "CREATE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
-        ("DELETE cluster-variables/tenants/{tenantId}/{name}", "DELETE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
-        ("POST jobs/{jobKey}/completion", "COMPLETE JOB DEPLOYED_RESOURCES PROCESSES folded"),
-        ("POST ~/jobs/{jobKey}/connection", "UNKNOWN JOB DEPLOYED_RESOURCES PROCESSES"),
-        ("POST ~/webhooks/{name}", "UPDATE PROCESS_INSTANCE DEPLOYED_RESOURCES PROCESSES folded"),
+        ("PUT /v2/roles/{id}/users/{member}", "ASSIGN ROLE ADMIN ADMINISTRATION"),
+        ("DELETE /v2/tenants/{id}/groups/{member}", "UNASSIGN TENANT ADMIN ADMINISTRATION"),
+        ("POST /thalweg/v1/cluster/placement/move", "UPDATE RESOURCE ADMIN ADMINISTRATION"),
+        ("POST /thalweg/v1/session", "CREATE USER ADMIN ACCESS"),
+        ("POST /v2/user-tasks/{userTaskKey}/assignment", "ASSIGN USER_TASK USER_TASKS PROCESSES"),
+        ("PUT /thalweg/v1/objects/{collection}/{name}", "UPDATE RESOURCE DEPLOYED_RESOURCES PROCESSES"),
+        ("DELETE /thalweg/v1/objects/{collection}/{name}", "DELETE RESOURCE DEPLOYED_RESOURCES PROCESSES"),
+        ("PUT /thalweg/v1/connections/{name}", "UPDATE RESOURCE DEPLOYED_RESOURCES PROCESSES"),
+        ("POST /v2/cluster-variables/global", "CREATE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
+        ("POST /v2/cluster-variables/tenants/{tenantId}", "CREATE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
+        ("DELETE /v2/cluster-variables/tenants/{tenantId}/{name}", "DELETE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
+        ("POST /v2/jobs/{jobKey}/completion", "COMPLETE JOB DEPLOYED_RESOURCES PROCESSES folded"),
+        ("POST /thalweg/v1/jobs/{jobKey}/connection", "UNKNOWN JOB DEPLOYED_RESOURCES PROCESSES"),
+        ("POST /thalweg/v1/webhooks/{name}", "UPDATE PROCESS_INSTANCE DEPLOYED_RESOURCES PROCESSES folded"),
     ])
     func `a change is called what it is`(name: String, expected: String) throws {
-        let route = try #require(Self.changes.first { $0.name == Route.fullName(name) })
+        let route = try #require(Self.changes.first { $0.name == name })
         let audited = AuditedRoute(route)
 
         let entry = audited.template
@@ -41,7 +42,7 @@ import Testing
 
         for route in Self.changes {
             var isAdministration = forAllTenants.contains { route.pattern.hasPrefix($0) }
-            switch route.need ?? .administrator {
+            switch route.need {
             case .cluster, .administrator: isAdministration = true
             case .open, .login, .oneOf: break
             }

@@ -6,14 +6,16 @@ import Testing
 
 /// The description of the API against the table of routes. *APIPropertyTests* holds it against a running server.
 @Suite struct DescriptionTests {
-    @Test func `every route is described, and every description has its route`() {
-        let routes = HTTPAPI.routes
+    @Test func `a route that describes a body reads one`() {
+        #expect(installedRoutes.filter { $0.body == .ignored && $0.requestShape != nil }.map(\.name) == [])
+    }
 
-        let missing = routes.filter { $0.manual == nil }.map(\.name)
+    @Test func `a feature's route replaces the one that responds with 501`() {
+        let form = Route(.GET, "/v2/forms/{formKey}", "Get a form", needs: .login) { _ in .done() }
 
-        #expect(missing == [], "Give each a row in a table of RouteManual")
-        #expect(Set(RouteManual.all.keys).subtracting(routes.map(\.name)) == [])
-        #expect(routes.filter { $0.body == .ignored && $0.manual?.body != nil }.map(\.name) == [])
+        let routes = APIContent(routes: [form], viewRules: []).routes
+
+        #expect(routes.filter { $0.pattern.hasPrefix("/v2/forms") }.map(\.name) == [form.name])
     }
 
     @Test func `the two documents have every route that does something, each under a name of its own`() async throws {
@@ -31,7 +33,7 @@ import Testing
             }
 
             let left = Set((UnsupportedRoutes.routes + ConsoleRoutes.routes).map(\.name))
-            #expect(described.symmetricDifference(HTTPAPI.routes.map(\.name)) == left)
+            #expect(described.symmetricDifference(installedRoutes.map(\.name)) == left)
         }
     }
 }

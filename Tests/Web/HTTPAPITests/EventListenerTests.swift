@@ -4,6 +4,7 @@ import ProcessEngine
 import Testing
 
 @testable import HTTPAPI
+@testable import ProcessesFeature
 
 /// What one client is told of changes. The stream as a whole is tried in `Tests/Web/ConsoleTests/browser`.
 @Suite struct EventListenerTests {

@@ -83,7 +83,7 @@ import Testing
     }
 
     @Test func `a written-out segment wins over a parameter`() {
-        let table = RouteTable(HTTPAPI.routes)
+        let table = RouteTable(installedRoutes)
         func pattern(_ method: HTTPMethod, _ path: Substring) -> String {
             switch table.match(method, path) {
             case .found(let route, let parameter): "\(table.routes[route].pattern) \(parameter)"

@@ -12,7 +12,7 @@ import Testing
     @Test(.enabled(if: FileManager.default.fileExists(atPath: file.path)))
     func `every documented operation is there, if only to say that it is not supported`() throws {
         // given
-        let table = RouteTable(HTTPAPI.routes)
+        let table = RouteTable(installedRoutes)
         let lines = try String(contentsOf: Self.file, encoding: .utf8).split(separator: "\n").dropFirst()
         #expect(lines.count > 200)
 

@@ -1,4 +1,6 @@
+import FeatureKit
 import HTTPTypes
+import InstalledFeatures
 import JSON
 import Logging
 import NIOCore
@@ -7,6 +9,8 @@ import ServiceLifecycle
 import Testing
 
 @testable import HTTPAPI
+
+let installedRoutes = installedFeatures.apiContent.routes
 
 /// A server on a free port of this machine.
 struct TestServer: Sendable {
@@ -26,6 +30,7 @@ struct TestServer: Sendable {
         configuration.hostNames.insert("a")
         configuration.spoolPath = Self.newSpoolPath()
         let server = HTTPAPI.makeServer(
+            serving: installedFeatures.apiContent,
             configuration: configuration,
             commands: gateway,
             queries: gateway,

@@ -4,6 +4,7 @@ import Synchronization
 import Testing
 
 @testable import HTTPAPI
+@testable import IdentityFeature
 
 @Suite(.timeLimit(.minutes(2))) struct UsageMeterTests {
     private static let one = TenantUsage(runningInstances: 1)

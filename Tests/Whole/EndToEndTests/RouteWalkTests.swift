@@ -1,4 +1,6 @@
+import FeatureKit
 import Foundation
+import InstalledFeatures
 import JSON
 import NIOHTTP1
 import ProcessKit
@@ -33,7 +35,8 @@ import Testing
         "}/modification": #"{"terminateInstructions":[{"elementId":"Work"}]}"#,
     ]
 
-    private static var guarded: [Route] { HTTPAPI.routes.filter { !Self.open.contains($0.name) } }
+    private static let routes = installedFeatures.apiContent.routes
+    private static var guarded: [Route] { Self.routes.filter { !Self.open.contains($0.name) } }
 
     /// Fills a tenant with one of everything.
     ///
@@ -113,9 +116,8 @@ import Testing
         #expect(found > 25)
     }
 
-    @Test func `every route says what it needs, and only the known ones are open`() {
-        #expect(HTTPAPI.routes.filter { $0.need == nil }.map(\.name) == [])
-        #expect(Set(HTTPAPI.routes.filter { $0.need == .open }.map(\.name)) == Self.open)
+    @Test func `only the known routes are open`() {
+        #expect(Set(Self.routes.filter { $0.need == .open }.map(\.name)) == Self.open)
     }
 
     @Test func `strangers get 401, and a user without grants gets nothing`() async throws {

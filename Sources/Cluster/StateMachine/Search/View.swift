@@ -177,8 +177,8 @@ package enum ViewFilter: Sendable {
     /// A field of another view's rows of the same process instance. The conditions of one filter on the same view must
     /// hold for the same row.
     case related(View, String)
-    /// `[{name, value}]`: the process instance has all these variables.
-    case variables
+    /// `[{name, value}]`: the process instance has all these variables, which are rows of the view.
+    case variables(View)
     /// The process instance carries all these tags.
     case tags
     /// The JSON array in this field has the text as an element.

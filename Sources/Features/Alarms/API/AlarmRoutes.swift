@@ -1,21 +1,80 @@
 import Alarms
-import Gateway
+package import Gateway
+package import HTTPAPI
 import Health
 import Identifiers
 import JSON
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 
 /// Alarms, their history and silences. They are read from the node that is asked, which needs no quorum.
 enum AlarmRoutes {
-    static let routes = [
-        Route(.GET, "/thalweg/v1/alarms", list),
-        Route(.GET, "/thalweg/v1/alarms/stream", stream),
-        Route(.GET, "/thalweg/v1/alarms/history", history),
-        Route(.POST, "/thalweg/v1/alarms/acknowledge", acknowledge),
-        Route(.POST, "/thalweg/v1/alarms/silence", silence),
-        Route(.POST, "/thalweg/v1/alarms/unsilence", unsilence),
-        Route(.POST, "/thalweg/v1/alarms/test", test),
+    private static let silenceShape: Shape = ["match comment": .text, "startsAt endsAt": .date]
+    private static let alarmShape: Shape = [
+        "id kind source severity state summary nextStep runbook": .text, "present noQuorum": .boolean,
+        "count": .integer, "inhibitedBy": .text.orNull, "firstSeen lastSeen acknowledgedAt clearedAt": .date.orNull,
+        "notified": [.text],
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/alarms",
+            "List alarms and silences",
+            needs: .cluster(.readSystem),
+            query: ["all?": .boolean],
+            gives: ["items": [alarmShape], "silences": [silenceShape], "channels": [.text], "noQuorum": .boolean],
+            handler: list
+        ),
+        Route(
+            .GET,
+            "/thalweg/v1/alarms/stream",
+            "Follow the list of alarms",
+            needs: .cluster(.readSystem),
+            answers: [.other("text/event-stream")],
+            handler: stream
+        ),
+        Route(
+            .GET,
+            "/thalweg/v1/alarms/history",
+            "List what has happened to alarms",
+            needs: .cluster(.readSystem),
+            gives: ["items": [["sequence": .integer, "time": .date, "event subject text": .text]]],
+            handler: history
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/alarms/acknowledge",
+            "Acknowledge an alarm",
+            needs: .cluster(.updateSystem),
+            takes: ["id": .name, "comment?": .text],
+            handler: acknowledge
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/alarms/silence",
+            "Silence the alarms that match a pattern",
+            needs: .cluster(.updateSystem),
+            takes: ["match": .name, "startsAt?": .date, "seconds": .integer(in: 1...31_536_000), "comment?": .text],
+            gives: silenceShape,
+            handler: silence
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/alarms/unsilence",
+            "End a silence",
+            needs: .cluster(.updateSystem),
+            takes: ["match": .name],
+            handler: unsilence
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/alarms/test",
+            "Send a test message through a channel",
+            needs: .cluster(.updateSystem),
+            takes: ["channel": .name],
+            handler: test
+        ),
     ]
 
     private static let longestSilenceSeconds: Int64 = 365 * 86_400
@@ -73,7 +132,7 @@ enum AlarmRoutes {
             var last: Listing?
             var quiet = 0
             while !Task.isCancelled {
-                if let caller = call.caller, await call.backend.gate?.stillAdmits(caller) != true { return }
+                guard await call.isStillAdmitted() else { return }
                 let listing = Listing(health.board, withCleared: false)
                 quiet = listing == last ? quiet + 1 : 0
                 last = listing
@@ -152,8 +211,8 @@ enum AlarmRoutes {
 }
 
 extension Call {
-    func health() throws(Problem) -> any HealthGateway {
-        guard let health = backend.health else { throw .unsupported("Watching nodes") }
+    package func health() throws(Problem) -> any HealthGateway {
+        guard let health = services[(any HealthGateway).self] else { throw .unsupported("Watching nodes") }
         return health
     }
 }

@@ -1,12 +1,39 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
+import StateMachine
 
 /// Taking a backup and watching it. A request carries no parameters: only the server's options say where it writes.
 enum BackupRoutes {
     static let path = "/thalweg/v1/backups"
-    static let routes = [Route(.POST, path, request), Route(.GET, path, show)]
+    private static let statusShape: Shape = [
+        "directory": .text, "requested started finished copiedBytes": .integer,
+        "failure archiveFailure": .text.orNull, "archivedUntil": .date.orNull,
+        "items": [["name": .text, "time": .date, "bytes": .integer]],
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            path,
+            "Have this node take a backup",
+            needs: .cluster(Permission("BACKUP", "CREATE")),
+            audit: .cluster.action("CREATE"),
+            takes: [:],
+            gives: statusShape,
+            handler: request
+        ),
+        Route(
+            .GET,
+            path,
+            "List this node's backups",
+            needs: .cluster(Permission("BACKUP", "READ")),
+            gives: statusShape,
+            handler: show
+        ),
+    ]
 
     @Sendable
     private static func request(_ call: Call) async throws -> Response {

@@ -3,21 +3,31 @@ import BPMNModel
 import BPMNParsing
 import Bundles
 import Gateway
+import HTTPAPI
 import NIOHTTP1
-import ProcessEngine
+package import ProcessEngine
 
 /// What bundles have beyond what every process has.
-enum BundleRoutes {
-    static let routes = [
+package enum BundleRoutes {
+    static let routes: [Route] = [
         // Editors fetch it without credentials.
-        Route(.GET, "/thalweg/v1/bundles/schema.json") { _ in
+        Route(
+            .GET,
+            "/thalweg/v1/bundles/schema.json",
+            "Get the JSON Schema of bundles",
+            needs: .open,
+            answers: [.other("application/schema+json")]
+        ) { _ in
             Response.bytes(BundleSchema.text, contentType: "application/schema+json")
-        }
-        .needing(.open)
-        .described(.init("Get the JSON Schema of bundles", answers: [.other("application/schema+json")])),
-        Route(.GET, "/thalweg/v1/bundles/{processDefinitionKey}/source", source)
-            .needing(.login)
-            .described(.init("Get the file of a deployed bundle", answers: [.other("application/yaml")])),
+        },
+        Route(
+            .GET,
+            "/thalweg/v1/bundles/{processDefinitionKey}/source",
+            "Get the file of a deployed bundle",
+            needs: .login,
+            answers: [.other("application/yaml")],
+            handler: source
+        ),
     ]
 
     /// Bundles whose findings one answer tells.
@@ -26,7 +36,7 @@ enum BundleRoutes {
     private static let compiler = SlowLane("bundles", limit: 64)
 
     /// The files of a deployment, with each bundle's model in its place. No group ever sees YAML (decision 150).
-    static func compiled(_ resources: [DeploymentResource]) async throws -> [DeploymentResource] {
+    package static func compiled(_ resources: [DeploymentResource]) async throws -> [DeploymentResource] {
         guard resources.contains(where: { BundleFile.isNamed($0.name) }) else { return resources }
         guard let result = await compiler.run({ Result { try compile(resources) } }) else {
             let detail = "Too many bundles wait to be compiled; deploy again in a moment"
@@ -61,7 +71,9 @@ enum BundleRoutes {
     @Sendable
     private static func source(_ call: Call) async throws -> Response {
         let key = try call.key("processDefinitionKey")
-        let model = try await call.queries { try await $0.definitionXML(key, consistency: $1) }
+        let model = try await call.read(ifVisible: .processDefinition, key) {
+            try await $0.definitionXML(key, consistency: $1)
+        }
         guard let source = model.flatMap(CompiledBundle.source) else {
             throw Problem.notFound("Expected a bundle with key '\(key)', but found none")
         }

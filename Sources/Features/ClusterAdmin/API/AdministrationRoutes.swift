@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
@@ -10,14 +11,79 @@ enum AdministrationRoutes {
     /// Clients of Camunda 8 read node ids as 32-bit integers.
     static let nodeIDs: ClosedRange<UInt64> = 1...UInt64(Int32.max)
 
-    static let routes = [
-        Route(.GET, "/thalweg/v1/cluster/status", status),
-        Route(.GET, "/thalweg/v1/cluster/members", members),
-        Route(.POST, "/thalweg/v1/cluster/members", add),
-        Route(.POST, "/thalweg/v1/cluster/members/{nodeId}/promote", promote),
-        Route(.DELETE, "/thalweg/v1/cluster/members/{nodeId}", remove),
-        Route(.POST, "/thalweg/v1/cluster/transfer-leadership", transferLeadership),
-        Route(.POST, "/thalweg/v1/cluster/choose-state", chooseState),
+    private static let statusShape: Shape = [
+        "clusterId version state": .text, "nodeId featureLevel supportedFeatureLevel": .integer,
+        "notReadyReason lagReason stateReason": .text.orNull, "heldBackBy": [.integer],
+        "groups": [
+            [
+                "group term commitIndex appliedIndex behind digestIndex confirmedIndex": .integer, "role state": .text,
+                "isHealthy": .boolean, "leader leaderSilenceMilliseconds": .integer.orNull,
+                "digest stateReason": .text.orNull,
+            ]
+        ],
+    ]
+    private static let memberShape: Shape = [
+        "nodeId electionPriority?": .integer, "address role site?": .text, "votesIn? leads": [.integer],
+        "groups": [["group": .integer, "role": .text]], "isConnected": .boolean, "lag": [["group entries": .integer]],
+        "clockOffsetMilliseconds": .integer.orNull,
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/cluster/status",
+            "Get this node's view of each group",
+            needs: .cluster(.readSystem),
+            gives: statusShape,
+            handler: status
+        ),
+        Route(
+            .GET,
+            "/thalweg/v1/cluster/members",
+            "List the members",
+            needs: .cluster(.readSystem),
+            gives: ["items": [memberShape]],
+            handler: members
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/members",
+            "Add a node as a learner",
+            needs: .cluster(.updateSystem),
+            takes: ["nodeId": .node, "address": .name],
+            handler: add
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/members/{nodeId}/promote",
+            "Give a learner its vote",
+            needs: .cluster(.updateSystem),
+            takes: [:],
+            handler: promote
+        ),
+        Route(
+            .DELETE,
+            "/thalweg/v1/cluster/members/{nodeId}",
+            "Remove a member",
+            needs: .cluster(.updateSystem),
+            handler: remove
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/transfer-leadership",
+            "Hand the leadership over",
+            needs: .cluster(.updateSystem),
+            takes: ["nodeId?": .node],
+            handler: transferLeadership
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/choose-state",
+            "Say whose state is right in a dispute",
+            needs: .administrator,
+            takes: ["nodeId": .node],
+            handler: chooseState
+        ),
     ]
 
     // MARK: Queries

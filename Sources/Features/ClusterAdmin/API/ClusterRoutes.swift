@@ -1,21 +1,77 @@
 import Gateway
+import HTTPAPI
 import Identifiers
-import Identity
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// What clients ask about the cluster, the licence and themselves.
+/// What clients ask about the cluster and the licence.
 enum ClusterRoutes {
-    static let routes = [
-        Route(.GET, "/v2/topology", topology),
-        Route(.GET, "/v2/status", status),
-        Route(.GET, "/v2/license", license),
-        Route(.GET, "/v2/authentication/me", user),
-        Route(.GET, "/v2/system/configuration", configuration),
-        Route(.PUT, "/v2/clock", moveClock),
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/v2/topology",
+            "Get the cluster's nodes and groups",
+            needs: .login,
+            gives: [
+                "brokers": [
+                    [
+                        "nodeId port": .integer, "brokerId host version": .text,
+                        "partitions": [["partitionId": .integer, "role health state": .text]],
+                    ]
+                ],
+                "clusterId gatewayVersion lastCompletedChangeId": .text,
+                "clusterSize partitionsCount replicationFactor": .integer,
+            ],
+            handler: topology
+        ),
+        Route(
+            .GET,
+            "/v2/status",
+            "Ask whether this node takes commands",
+            needs: .open,
+            isRateLimited: false,
+            handler: status
+        ),
+        Route(
+            .GET,
+            "/v2/license",
+            "Get the license, of which Thalweg needs none",
+            needs: .login,
+            gives: ["validLicense isCommercial": .boolean, "licenseType": .text, "expiresAt": .null],
+            handler: license
+        ),
+        Route(
+            .GET,
+            "/v2/system/configuration",
+            "Get how the server is set up",
+            needs: .login,
+            gives: [
+                "jobMetrics": [
+                    "enabled": .boolean, "exportInterval": .text,
+                    "maxWorkerNameLength maxJobTypeLength maxTenantIdLength maxUniqueKeys": .integer,
+                ],
+                "components": ["active": [.text]],
+                "deployment": ["isMultiTenancyEnabled": .boolean, "maxRequestSize": .integer],
+                "authentication": ["canLogout isLoginDelegated": .boolean], "cloud": ["stage": .null],
+            ],
+            handler: configuration
+        ),
+        Route(
+            .PUT,
+            "/v2/clock",
+            "Move the time on, on a server with --test-clock",
+            needs: .cluster(.updateSystem),
+            takes: ["timestamp": .integer(from: 0)],
+            handler: moveClock
+        ),
         // It ticks all the time, also after it was moved, and never goes back.
-        Route(.POST, "/v2/clock/reset") { _ in .done() },
+        Route(
+            .POST,
+            "/v2/clock/reset",
+            "Does nothing: the clock goes on from where it was moved",
+            needs: .cluster(.updateSystem)
+        ) { _ in .done() },
     ]
 
     /// All members, with what this node knows of them; a node that has no members yet tells of itself.
@@ -126,41 +182,6 @@ enum ClusterRoutes {
         return .json(writer)
     }
 
-    /// Without login everybody is the same one, who may use everything.
-    @Sendable
-    private static func user(_ call: Call) async throws -> Response {
-        let book = call.caller == nil ? IdentityBook.empty : try await call.book()
-        let user = call.caller?.proof.username.flatMap { book[EntityID(.user, $0)] }
-        let components = call.access?.resources(Permission("COMPONENT", "ACCESS"))
-        var isSession = false
-        if case .token(let token)? = call.caller?.proof { isSession = token.isSession }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("username", call.access.map { $0.userName ?? $0.subject } ?? "anonymous")
-        writer.optionalMember("displayName", user?.title)
-        writer.optionalMember("email", user?.email)
-        writer.stringsMember("authorizedComponents", components ?? ["*"])
-        writer.key("tenants")
-        writer.beginArray()
-        for tenant in (call.access?.tenants ?? [defaultTenantID]).compactMap({ book[EntityID(.tenant, $0)] }) {
-            writer.beginObject()
-            writer.optionalMember("name", tenant.title)
-            writer.member("tenantId", tenant.entity.name)
-            writer.optionalMember("description", tenant.details)
-            writer.endObject()
-        }
-        writer.endArray()
-        writer.stringsMember("groups", call.access?.groups ?? [])
-        writer.stringsMember("roles", (call.caller?.principal.entities ?? []).filter { $0.kind == .role }.map(\.name))
-        writer.nullMember("salesPlanType")
-        writer.key("c8Links")
-        writer.beginObject()
-        writer.endObject()
-        writer.member("canLogout", isSession)
-        writer.endObject()
-        return .json(writer)
-    }
-
     @Sendable
     private static func configuration(_ call: Call) async throws -> Response {
         var writer = JSONWriter()
@@ -180,7 +201,7 @@ enum ClusterRoutes {
         writer.endObject()
         writer.key("deployment")
         writer.beginObject()
-        writer.member("isMultiTenancyEnabled", call.backend.gate?.settings.hasTenants ?? false)
+        writer.member("isMultiTenancyEnabled", call.backend.gate?.hasTenants ?? false)
         writer.member("maxRequestSize", call.limits.multipartBodyBytes)
         writer.endObject()
         writer.key("authentication")

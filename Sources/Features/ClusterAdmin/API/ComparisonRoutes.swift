@@ -1,5 +1,6 @@
 import Comparison
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
@@ -11,7 +12,44 @@ enum ComparisonRoutes {
     static let seconds = 1...600
     private static let nodeLimit = 64
 
-    static let routes = [Route(.POST, path, begin), Route(.GET, path, show)]
+    private static let rowShape: Shape = [
+        "key": .text, "missingOn": [.integer],
+        "fields": [["field": .text, "values": [["nodeId": .integer, "value": .text]]]],
+    ]
+    private static let comparisonShape: Shape = [
+        "comparisonId step": .text, "isRunning": .boolean, "group rowsRead": .integer,
+        "groups": [
+            [
+                "group": .integer, "verdict": .words(["same", "different", "incomparable"]), "reason?": .text,
+                "index": .integer.orNull, "majority": [.integer], "endedInstancesDiffer": .boolean,
+                "members": [["nodeId": .integer, "matchesOwnDigest": .boolean.orNull, "absence": .text.orNull]],
+                "tables": [["table": .text, "moreRows unreadRanges": .integer, "rows": [rowShape]]],
+            ]
+        ],
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            path,
+            "Begin to compare the members' states",
+            needs: .administrator,
+            takes: [
+                "nodes?": [.matching("^[0-9]+$")], "rows?": .integer(in: 1...1_000),
+                "timeoutSeconds?": .integer(in: 1...600),
+            ],
+            gives: .named("Comparison", comparisonShape),
+            handler: begin
+        ),
+        Route(
+            .GET,
+            path,
+            "Get this node's last comparison",
+            needs: .administrator,
+            gives: .named("Comparison", comparisonShape),
+            handler: show
+        ),
+    ]
 
     @Sendable
     private static func begin(_ call: Call) async throws -> Response {

@@ -1,16 +1,35 @@
 import Gateway
-import Health
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
+import StateMachine
 
-/// The members: how the node that is asked sees them, and what each says of itself.
+/// What each member reports about itself.
 enum NodeRoutes {
-    static let routes = [
-        Route(.GET, "/thalweg/v1/nodes", list),
-        Route(.GET, "/thalweg/v1/nodes/{nodeId}", figures),
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/nodes/{nodeId}",
+            "Get a node's disk, memory and the expiry of its certificates",
+            needs: .cluster(.readSystem),
+            gives: [
+                "nodeId": .integer, "startedAt": .date, "certificatesExpireAt": .date.orNull,
+                "diskAvailableBytes diskTotalBytes memoryResidentBytes memoryLimitBytes": .integer.orNull,
+            ],
+            handler: figures
+        ),
         // Lines name things of all tenants.
-        Route(.GET, "/thalweg/v1/nodes/{nodeId}/log", log).needing(.administrator),
+        Route(
+            .GET,
+            "/thalweg/v1/nodes/{nodeId}/log",
+            "Get a node's latest log lines",
+            needs: .administrator,
+            query: ["after?": .integer(from: 0)],
+            gives: ["items": [["number": .integer, "level text": .text]]],
+            handler: log
+        ),
     ]
 
     @Sendable
@@ -51,72 +70,10 @@ enum NodeRoutes {
         _ call: Call,
         ask: (any InspectionGateway) async throws -> Value
     ) async throws -> Value {
-        guard let inspection = call.backend.console.inspection else { throw Problem.unsupported("Looking at nodes") }
-        return try await asking(node) { try await ask(inspection) }
+        guard let inspection = call.services[(any InspectionGateway).self] else {
+            throw Problem.unsupported("Looking at nodes")
+        }
+        return try await Call.asking(node) { try await ask(inspection) }
     }
 
-    /// Says in the API's words why a node has not answered.
-    static func asking<Value>(_ node: UInt64, _ ask: () async throws -> Value) async throws -> Value {
-        do {
-            return try await ask()
-        } catch InspectionFailure.noMember {
-            throw Problem.notFound("Expected a member of this cluster, but node \(node) is none")
-        } catch InspectionFailure.unreachable(let reason) {
-            throw Problem(status: 502, title: "BAD_GATEWAY", detail: "Node \(node) does not answer: \(reason).")
-        }
-    }
-
-    /// With what each has said in its last heartbeat.
-    @Sendable
-    private static func list(_ call: Call) async throws -> Response {
-        let picture = try call.health().picture
-        let (leaders, commits) = (picture.leaders, picture.commitIndexes)
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("seenBy", picture.observer.rawValue)
-        writer.member("quorum", picture.hasQuorum == true)
-        writer.key("items")
-        writer.beginArray()
-        for entry in picture.nodes {
-            writer.beginObject()
-            writer.member("nodeId", entry.node.rawValue)
-            writer.optionalMember("site", entry.member.site)
-            writer.member("role", entry.member.isVoter ? "voter" : "learner")
-            writer.member("state", "\(entry.liveness)")
-            writer.optionalMember("version", entry.heartbeat?.version)
-            write(entry.heartbeat?.peers ?? [], to: &writer)
-            writer.key("groups")
-            writer.beginArray()
-            for replica in entry.heartbeat?.replicas ?? [] {
-                writer.beginObject()
-                writer.member("group", replica.group.rawValue)
-                writer.member("leader", leaders[replica.group] == entry.node)
-                writer.member("term", replica.term.rawValue)
-                writer.member("commitIndex", replica.commitIndex.rawValue)
-                writer.member("appliedIndex", replica.appliedIndex.rawValue)
-                let newest = max(commits[replica.group] ?? .zero, replica.appliedIndex)
-                writer.member("behind", newest.rawValue - replica.appliedIndex.rawValue)
-                writer.member("commands", replica.commands)
-                writer.endObject()
-            }
-            writer.endArray()
-            writer.endObject()
-        }
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
-    }
-
-    private static func write(_ peers: [PeerReport], to writer: inout JSONWriter) {
-        writer.key("sees")
-        writer.beginArray()
-        for peer in peers {
-            writer.beginObject()
-            writer.member("nodeId", peer.node.rawValue)
-            writer.member("state", "\(peer.liveness)")
-            writer.member("roundTripMicroseconds", peer.roundTripMicroseconds.map(JSONValue.int) ?? .null)
-            writer.endObject()
-        }
-        writer.endArray()
-    }
 }

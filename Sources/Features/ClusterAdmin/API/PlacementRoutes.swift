@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
@@ -6,33 +7,96 @@ import ProcessEngine
 
 /// Which nodes have which groups, and changes of that. A change is answered when it is decided, not when it is over.
 enum PlacementRoutes {
-    static let routes = [
-        Route(.GET, "/thalweg/v1/cluster/placement", show),
-        Route(.POST, "/thalweg/v1/cluster/placement/groups") { call in
+    private static let placementShape: Shape = [
+        "version replicationFactor slotsToMove leadersToMove": .integer, "isSettled isPaused": .boolean,
+        "replaceAfterMilliseconds": .integer.orNull, "obstacles": [.text],
+        "groups": [
+            [
+                "group slots": .integer, "state": .text, "leader": .integer.orNull, "voters learners": [.integer],
+                "isPinned": .boolean,
+            ]
+        ],
+        "nodes": [["nodeId replicas leads": .integer, "state": .text]],
+        "moves": [
+            [
+                "group": .integer, "from to": [.integer], "state": .text,
+                "behind copiedBytes totalBytes": .integer.orNull,
+            ]
+        ],
+        "slotMoves": [["firstSlot slots from to": .integer, "state": .text]],
+    ]
+    private static let groupShape = Shape.integer(in: 1...Int64(GroupCounts.limit))
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/cluster/placement",
+            "Get which nodes have which groups",
+            needs: .cluster(.readSystem),
+            gives: placementShape,
+            handler: show
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/groups",
+            "Raise the number of groups",
+            needs: .cluster(.updateSystem),
+            takes: ["total": groupShape]
+        ) { call in
             let total = try call.object(allowed: ["total"]).requiredInteger("total", in: 1...GroupCounts.limit)
             return try await change(.grow(total: total), call)
         },
-        Route(.POST, "/thalweg/v1/cluster/placement/move") { call in
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/move",
+            "Move a replica",
+            needs: .cluster(.updateSystem),
+            takes: ["group": groupShape, "from to": .node]
+        ) { call in
             let body = try call.object(allowed: ["group", "from", "to"])
             let group = GroupID(try body.requiredInteger("group", in: 1...UInt32(GroupCounts.limit)))
             return try await change(.move(group, from: node("from", body), to: node("to", body)), call)
         },
-        Route(.POST, "/thalweg/v1/cluster/placement/drain") { call in
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/drain",
+            "Move all replicas off a node, or stop that",
+            needs: .cluster(.updateSystem),
+            takes: ["nodeId": .node, "isDraining?": .boolean]
+        ) { call in
             let body = try call.object(allowed: ["nodeId", "isDraining"])
             return try await change(.drain(node("nodeId", body), isOn: body.bool("isDraining") ?? true), call)
         },
-        Route(.POST, "/thalweg/v1/cluster/placement/drain-group") { call in
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/drain-group",
+            "Empty a group and retire it",
+            needs: .cluster(.updateSystem),
+            takes: ["group": groupShape]
+        ) { call in
             let body = try call.object(allowed: ["group"])
             let group = GroupID(try body.requiredInteger("group", in: 1...UInt32(GroupCounts.limit)))
             return try await change(.drainGroup(group), call)
         },
-        Route(.POST, "/thalweg/v1/cluster/placement/balance") { call in
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/balance",
+            "Spread the replicas evenly",
+            needs: .cluster(.updateSystem),
+            takes: ["replicationFactor?": .integer(in: 3...5), "replaceAfterMilliseconds?": .integer(from: 0)]
+        ) { call in
             let body = try call.object(allowed: ["replicationFactor", "replaceAfterMilliseconds"], isRequired: false)
             let factor = try body.integer("replicationFactor", in: 3...5)
             let delay = try body.integer("replaceAfterMilliseconds", in: 0...Int64.max)
             return try await change(.balance(replicationFactor: factor, replaceAfterMilliseconds: delay), call)
         },
-        Route(.POST, "/thalweg/v1/cluster/placement/pause") { call in
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/pause",
+            "Pause all moves, or let them go on",
+            needs: .cluster(.updateSystem),
+            takes: ["isPaused?": .boolean]
+        ) { call in
             let body = try call.object(allowed: ["isPaused"], isRequired: false)
             return try await change(.pause(isOn: body.bool("isPaused") ?? true), call)
         },

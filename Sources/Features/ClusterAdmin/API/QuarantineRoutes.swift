@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
@@ -6,9 +7,30 @@ import ProcessEngine
 
 /// What is not executed any more because it ended the server, failed by a fault, or would never end.
 enum QuarantineRoutes {
-    static let routes = [
-        Route(.GET, "/thalweg/v1/quarantine", list),
-        Route(.POST, "/thalweg/v1/quarantine/lift", lift),
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/quarantine",
+            "List what is not executed any more",
+            needs: .cluster(.readSystem),
+            gives: [
+                "items": [
+                    [
+                        "group": .integer, "subject title reason": .text, "liftedBy": .text.orNull,
+                        "incidentKey": .key.orNull, "quarantinedAt": .date,
+                    ]
+                ]
+            ],
+            handler: list
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/quarantine/lift",
+            "Let something in quarantine be executed again",
+            needs: .cluster(.updateSystem),
+            takes: ["group?": .integer(in: 0...4_095), "subject": .name],
+            handler: lift
+        ),
     ]
 
     /// As this node has it.

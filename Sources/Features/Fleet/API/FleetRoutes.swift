@@ -1,18 +1,65 @@
 import Fleet
+import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 
 /// Other clusters, which administrators reach through this node (decision 131).
 enum FleetRoutes {
-    static let routes = [
-        route(.GET, "", list),
-        route(.PUT, "/{name}", add),
-        route(.DELETE, "/{name}", remove),
+    /// Whatever the other cluster answers.
+    private static let relayed = [Route.Success.other("*/*")]
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/fleet",
+            "List the other clusters that this node reaches",
+            needs: .administrator,
+            gives: ["allowed": [.text], "items": [["name": .text, "colour": .text.orNull, "addresses": [.text]]]],
+            handler: translating(list)
+        ),
+        Route(
+            .PUT,
+            "/thalweg/v1/fleet/{name}",
+            "Add another cluster, or replace one",
+            needs: .administrator,
+            takes: ["addresses": [.text], "token? colour? authority?": .text],
+            handler: translating(add)
+        ),
+        Route(
+            .DELETE,
+            "/thalweg/v1/fleet/{name}",
+            "Remove another cluster",
+            needs: .administrator,
+            handler: translating(remove)
+        ),
         // Three ways, so that the audit log has the changes and not every look.
-        route(.GET, "/{name}/relay") { try await relay($0, allowing: { $0.method == "GET" }) },
-        route(.POST, "/{name}/search") { try await relay($0, allowing: \.isRead) },
-        route(.POST, "/{name}/relay", body: .multipart) { try await relay($0, allowing: { _ in true }) },
+        Route(
+            .GET,
+            "/thalweg/v1/fleet/{name}/relay",
+            "Pass on the GET that the header Thalweg-Request names",
+            needs: .administrator,
+            answers: relayed,
+            handler: translating { try await relay($0, allowing: { $0.method == "GET" }) }
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/fleet/{name}/search",
+            "Pass on the search that Thalweg-Request names",
+            needs: .administrator,
+            answers: relayed,
+            handler: translating { try await relay($0, allowing: \.isRead) }
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/fleet/{name}/relay",
+            "Pass on the request that Thalweg-Request names",
+            needs: .administrator,
+            body: .multipart,
+            answers: relayed,
+            handler: translating { try await relay($0, allowing: { _ in true }) }
+        ),
     ]
 
     /// Says what is to be sent. A browser sends it for no link and no form, so no answer is ever shown as a page.
@@ -20,15 +67,14 @@ enum FleetRoutes {
     /// What another cluster calls anything else is passed on as plain text.
     private static let mediaTypes = ["application/json", "application/problem+json", "text/xml"]
 
-    private static func route(
-        _ method: HTTPMethod,
-        _ path: String,
-        body: BodyUse? = nil,
-        _ handler: @escaping Route.Handler
-    ) -> Route {
-        Route(method, "/thalweg/v1/fleet" + path, body: body) { call in
-            do { return try await handler(call) } catch let failure as FleetFailure { throw Self.problem(failure) }
-        }.needing(.administrator)
+    private static func translating(_ handler: @escaping Route.Handler) -> Route.Handler {
+        { call in
+            do {
+                return try await handler(call)
+            } catch let failure as FleetFailure {
+                throw Self.problem(failure)
+            }
+        }
     }
 
     private static func problem(_ failure: FleetFailure) -> Problem {
@@ -41,7 +87,7 @@ enum FleetRoutes {
     }
 
     private static func book(_ call: Call) throws -> FleetBook {
-        guard let fleet = call.backend.console.fleet else {
+        guard let fleet = call.services[FleetBook.self] else {
             throw Problem.forbidden("This node may reach no other cluster; start it with --fleet-allow and an address")
         }
         return fleet
@@ -49,7 +95,7 @@ enum FleetRoutes {
 
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
-        let fleet = call.backend.console.fleet
+        let fleet = call.services[FleetBook.self]
         var writer = JSONWriter()
         writer.beginObject()
         writer.stringsMember("allowed", fleet?.allowed.map(\.description) ?? [])
@@ -119,11 +165,10 @@ enum FleetRoutes {
     }
 
     private static func stream(_ reply: RelayedReply, _ call: Call) throws -> Response {
-        let seat = try call.backend.console.seats.take(for: call.access?.subject)
+        let seat = try call.backend.streams.take(for: call.access?.subject)
         return .events { write in
             await reply.passLines(to: write) {
-                guard let caller = call.caller else { return true }
-                return await call.backend.gate?.stillAdmits(caller) == true
+                await call.isStillAdmitted()
             }
             withExtendedLifetime(seat) {}
         }

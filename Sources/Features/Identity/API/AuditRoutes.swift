@@ -1,15 +1,23 @@
+import HTTPAPI
 import Identity
 import JSON
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 
 /// The audit log.
 enum AuditRoutes {
-    static let routes = [
-        Route.search("/v2/audit-logs/search", .auditLog).needing(.login),
-        Route.row("/v2/audit-logs/{auditLogKey}", .auditLog).needing(.login),
+    static let routes: [Route] = [
+        Route.search("/v2/audit-logs/search", .auditLog, needs: .login),
+        Route.row("/v2/audit-logs/{auditLogKey}", .auditLog, needs: .login),
         // A chain can only be checked by whoever sees all of it.
-        Route(.GET, "/thalweg/v1/audit/verification", verify).needing(.administrator),
+        Route(
+            .GET,
+            "/thalweg/v1/audit/verification",
+            "Follow the chains of the audit log",
+            needs: .administrator,
+            gives: ["items": [["trail hash": .text, "firstSequence lastSequence": .integer, "fault": .text.orNull]]],
+            handler: verify
+        ),
     ]
 
     /// Follows each trail's chain in this node's copy, or in that of a node that has one.

@@ -1,9 +1,10 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import Identity
 import Logging
 import Outcomes
-import ProcessEngine
+import StateMachine
 import Synchronization
 
 /// Collects this node's entries for the audit log, and sends them in batches (decision 93).
@@ -136,7 +137,7 @@ final class AuditWriter: Sendable {
     /// - Returns: nil when there is nothing more to do.
     private func nextBatch() -> [AuditRecord]? {
         self.state.withLock { state in
-            let now = Gatekeeper.now
+            let now = SystemClock.now
             // The second half is for a clock that was set back.
             if now >= state.foldsEnd || state.foldsEnd - now > Self.foldMilliseconds { Self.closeFolds(&state) }
             if state.lost > 0, state.waiting.isEmpty {

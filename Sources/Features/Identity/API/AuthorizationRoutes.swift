@@ -1,7 +1,8 @@
+import HTTPAPI
 import Identity
 import JSON
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 
 /// Who has which permissions.
 enum AuthorizationRoutes {
@@ -9,41 +10,96 @@ enum AuthorizationRoutes {
     static let ownerKinds: [EntityKind] = [.user, .client, .role, .group, .mappingRule]
     private static let read = Permission("AUTHORIZATION", "READ")
 
-    static let routes = [
-        Route(.POST, path) { call in
+    private static let grant: Shape = [
+        "ownerId": .name, "ownerType": .words(ownerKinds.map(\.word)),
+        "resourceType": .words(ResourceTypes.all.map(\.name)), "resourceId?": .name,
+        "resourcePropertyName?": .words(ResourceTypes.taskProperties), "permissionTypes": [.name],
+    ]
+    private static let searchShape = Shape.search(
+        .of(view),
+        filter: Shape.filter(.of(view)).and(["resourceIds? resourcePropertyNames?": [.text]])
+    )
+    private static let pageShape = Shape.page(of: .item(view))
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            path,
+            "Grant permissions, on either a resource id or a property of user tasks",
+            needs: need("CREATE"),
+            audit: .authorization.action("CREATE"),
+            takes: grant,
+            gives: ["authorizationKey": .key],
+            status: 201
+        ) { call in
             try await call.change(.grant(record(call))) { answer in
                 guard case .made(let key, _) = answer else { return .done() }
                 call.note?.set(entity: key.description)
                 let view = View.listing("authorization key", [], key: ViewField("authorizationKey", .key))
                 return .item(ViewRow(values: [.key(key)]), view, status: 201)
             }
-        }.needing(need("CREATE")),
-        Route(.PUT, "\(path)/{authorizationKey}") { call in
+        },
+        Route(
+            .PUT,
+            "\(path)/{authorizationKey}",
+            "Change an authorization",
+            needs: need("UPDATE"),
+            audit: .authorization,
+            takes: grant
+        ) { call in
             var record = try record(call)
             record.key = try call.key("authorizationKey")
             guard record.key.rawValue > 0 else { throw unknown(record.key) }
             return try await call.change(.grant(record))
-        }.needing(need("UPDATE")),
-        Route(.DELETE, "\(path)/{authorizationKey}") { try await $0.change(.withdraw($0.key("authorizationKey"))) }
-            .needing(need("DELETE")),
-        Route(.GET, "\(path)/{authorizationKey}") { call in
+        },
+        Route(
+            .DELETE,
+            "\(path)/{authorizationKey}",
+            "Withdraw an authorization",
+            needs: need("DELETE"),
+            audit: .authorization
+        ) { try await $0.change(.withdraw($0.key("authorizationKey"))) },
+        Route(
+            .GET,
+            "\(path)/{authorizationKey}",
+            "Get an authorization",
+            needs: need("READ"),
+            audit: .authorization,
+            gives: .item(view)
+        ) { call in
             try call.authorize { try $0.require(read) }
             let key = try call.key("authorizationKey")
             guard let found = try await call.book().authorizations.first(where: { $0.key == key }) else {
                 throw unknown(key)
             }
             return .item(row(found), view)
-        }.needing(need("READ")),
-        Route(.POST, "\(path)/search") { call in
+        },
+        Route(
+            .POST,
+            "\(path)/search",
+            "Search authorizations",
+            needs: .login,
+            audit: .authorization,
+            takes: searchShape,
+            gives: pageShape
+        ) { call in
             let all = call.access?.allows(read) ?? true ? try await call.book().authorizations : []
             return try call.search(all.map(row), view, body: searchBody(call))
-        }.needing(.login),
-        Route(.POST, "/v2/authentication/me/authorizations/search") { call in
-            let own = (call.caller?.principal.entities ?? []).flatMap(try await call.book().authorizations(of:))
+        },
+        Route(
+            .POST,
+            "/v2/authentication/me/authorizations/search",
+            "Search the caller's own authorizations",
+            needs: .login,
+            audit: .user,
+            takes: searchShape,
+            gives: pageShape.and(["authorizationsEnabled": .boolean])
+        ) { call in
+            let own = (call.login?.principal.entities ?? []).flatMap(try await call.book().authorizations(of:))
             return try call.search(own.map(row), view, body: searchBody(call)) {
                 $0.member("authorizationsEnabled", call.caller != nil)
             }
-        }.needing(.login),
+        },
     ]
 
     static let view = View.listing(

@@ -1,20 +1,32 @@
+import Authentication
 import Gateway
+import HTTPAPI
 import Identity
 import JSON
-import ProcessEngine
+import StateMachine
 
 /// What the routes for users, rights and tokens share.
 extension Call {
     /// Names the nodes that have not confirmed a change of identities.
     static let unconfirmedField = "Thalweg-Unconfirmed-Nodes"
 
+    /// Nil on a server without login.
+    var gatekeeper: Gatekeeper? { self.backend.gate as? Gatekeeper }
+    var login: Login? { self.caller as? Login }
+    var secrets: SecretChecker { self.gatekeeper?.secrets ?? self.backend.shared { SecretChecker() } }
+
+    var usage: UsageMeter {
+        let queries = self.backend.queries
+        return self.backend.shared { UsageMeter { try await queries.usage(of: $0) } }
+    }
+
     private func identities() throws(Problem) -> any IdentityGateway {
-        guard let identities = self.backend.identities else { throw .unsupported("Keeping users") }
+        guard let identities = self.services[(any IdentityGateway).self] else { throw .unsupported("Keeping users") }
         return identities
     }
 
     func book() async throws(Problem) -> IdentityBook {
-        try await self.identities().book(isStrict: self.backend.gate?.settings.isStrict ?? false)
+        try await self.identities().book(isStrict: self.gatekeeper?.settings.isStrict ?? false)
     }
 
     /// Makes a change, and answers when it is in force on every node that serves. An `Idempotency-Key` is not used: a
@@ -34,7 +46,7 @@ extension Call {
     /// For a change of a user's password or tokens. One's own need one's password: a stolen token or cookie must not be
     /// good for one that outlasts it.
     func authorize(account username: String) throws {
-        if case .password(username, _)? = self.caller?.proof { return }
+        if case .password(username, _)? = self.login?.proof { return }
         try self.authorize { try $0.require(EntityKind.user.permission("UPDATE"), on: username) }
     }
 
@@ -70,16 +82,6 @@ extension View {
         -> View
     {
         View(noun, noun, of: EntityRecord.table, [key] + fields, allowsAlternatives: true)
-    }
-}
-
-extension Response {
-    static func item(_ row: ViewRow, _ view: View, status: Int = 200) -> Response {
-        var writer = JSONWriter()
-        RowWriter.write(row, SearchSchema.of(view), .other, to: &writer)
-        var response = Response.json(writer)
-        response.status = status
-        return response
     }
 }
 

@@ -1,42 +1,114 @@
 import Authentication
+import HTTPAPI
 import Identity
 import JSON
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 
 /// Users, groups, roles, tenants and mapping rules, and who is a member of which.
 enum EntityRoutes {
     static let kinds: [EntityKind] = [.user, .mappingRule, .group, .role, .tenant]
     private static let passwordBytes = 8...1_024
 
-    static let routes =
-        kinds.flatMap { entityRoutes($0) + memberRoutes($0) } + [
-            Route(.POST, "/v2/groups/{id}/roles/search") { call in
-                try await search(.role, call) { book, group in book.memberships(of: group).map(\.container) }
-            }.needing(.login),
-            Route(.PUT, "/thalweg/v1/tenants/{id}/quota", setQuota)
-                .needing(.oneOf([EntityKind.tenant.permission("UPDATE")])),
-            Route(.GET, "/thalweg/v1/tenants/{id}/quota", quota).needing(
-                .oneOf([EntityKind.tenant.permission("READ")])
-            ),
-        ]
+    static let routes: [Route] =
+        kinds.flatMap { entityRoutes($0) + memberRoutes($0) } + otherRoutes
+
+    private static let otherRoutes: [Route] = [
+        Route(
+            .POST,
+            "/v2/groups/{id}/roles/search",
+            "Search the roles of a group",
+            needs: .login,
+            audit: .identity(.group),
+            takes: .search(.of(EntityKind.role.view)),
+            gives: .page(EntityKind.role.view)
+        ) { call in
+            try await search(.role, call) { book, group in book.memberships(of: group).map(\.container) }
+        },
+        Route(
+            .PUT,
+            "/thalweg/v1/tenants/{id}/quota",
+            "Set a tenant's quota; what is left out has no limit",
+            needs: .oneOf([EntityKind.tenant.permission("UPDATE")]),
+            audit: .identity(.tenant),
+            takes: [
+                "requestsPerSecond?": .integer(in: 1...10_000_000), "runningInstances? storedBytes?": .integer(from: 1),
+            ],
+            handler: setQuota
+        ),
+        Route(
+            .GET,
+            "/thalweg/v1/tenants/{id}/quota",
+            "Get a tenant's quota, and what it uses",
+            needs: .oneOf([EntityKind.tenant.permission("READ")]),
+            audit: .identity(.tenant),
+            gives: [
+                "tenantId": .text, "requestsPerSecond runningInstances storedBytes": .integer.orNull,
+                "usage": .anyOf([["runningInstances storedBytes": .integer], .null]),
+            ],
+            handler: quota
+        ),
+    ]
+
+    private static func properties(of kind: EntityKind) -> Shape {
+        switch kind {
+        case .user: ["name? password? email?": .text]
+        case .mappingRule: ["name claimName claimValue": .name]
+        default: ["name": .name, "description?": .text]
+        }
+    }
+
+    static func creation(of kind: EntityKind) -> Shape {
+        Shape([(kind.idName, .matching("^[A-Za-z0-9_.@+~-]{1,256}$"))]).and(properties(of: kind))
+    }
 
     private static func entityRoutes(_ kind: EntityKind) -> [Route] {
-        let base = "/v2/\(kind.collection)"
+        let (base, noun) = ("/v2/\(kind.collection)", kind.noun)
+        let (item, audit) = (Shape.item(kind.view), RouteAudit.identity(kind))
         func need(_ verb: String) -> RouteNeed { .oneOf([kind.permission(verb)]) }
         return [
-            Route(.POST, base) { try await create(kind, $0) }.needing(need("CREATE")),
-            Route(.POST, "\(base)/search") { call in
+            Route(
+                .POST,
+                base,
+                "Create a \(noun)",
+                needs: need("CREATE"),
+                audit: audit.action("CREATE"),
+                takes: creation(of: kind),
+                gives: item,
+                status: 201
+            ) { try await create(kind, $0) },
+            Route(
+                .POST,
+                "\(base)/search",
+                "Search \(noun)s",
+                needs: .login,
+                audit: audit,
+                takes: .search(.of(kind.view)),
+                gives: .page(kind.view)
+            ) { call in
                 let rows = try await call.book().entities.filter { $0.entity.kind == kind && call.mayRead($0.entity) }
                 return try call.search(rows.map(\.row), kind.view)
-            }.needing(.login),
-            Route(.GET, "\(base)/{id}") { call in
+            },
+            Route(.GET, "\(base)/{id}", "Get a \(noun)", needs: need("READ"), audit: audit, gives: item) { call in
                 .item(try await existing(EntityID(kind, call.segments[2]), call).row, kind.view)
-            }.needing(need("READ")),
+            },
             // Everybody may change their own password.
-            Route(.PUT, "\(base)/{id}") { try await update(kind, $0) }.needing(kind == .user ? .login : need("UPDATE")),
-            Route(.DELETE, "\(base)/{id}") { try await $0.change(.delete(EntityID(kind, $0.segments[2]))) }
-                .needing(need("DELETE")),
+            Route(
+                .PUT,
+                "\(base)/{id}",
+                "Change a \(noun)",
+                needs: kind == .user ? .login : need("UPDATE"),
+                audit: audit,
+                takes: properties(of: kind),
+                gives: item
+            ) { try await update(kind, $0) },
+            Route(
+                .DELETE,
+                "\(base)/{id}",
+                "Delete a \(noun), with its memberships and rights",
+                needs: need("DELETE"),
+                audit: audit
+            ) { try await $0.change(.delete(EntityID(kind, $0.segments[2]))) },
         ]
     }
 
@@ -46,15 +118,36 @@ enum EntityRoutes {
             let row: @Sendable (Call) -> MemberRecord = { call in
                 MemberRecord(EntityID(member, call.segments[4]), of: EntityID(kind, call.segments[2]))
             }
-            let need = RouteNeed.oneOf([kind.permission("UPDATE")])
+            let (need, audit) = (RouteNeed.oneOf([kind.permission("UPDATE")]), RouteAudit.identity(kind))
             return [
-                Route(.PUT, "\(base)/{member}", body: .ignored) { try await $0.change(.assign(row($0))) }.needing(need),
-                Route(.DELETE, "\(base)/{member}") { try await $0.change(.unassign(row($0))) }.needing(need),
-                Route(.POST, "\(base)/search") { call in
+                Route(
+                    .PUT,
+                    "\(base)/{member}",
+                    "Add a \(member.noun) to a \(kind.noun)",
+                    needs: need,
+                    audit: audit.action("ASSIGN"),
+                    body: .ignored
+                ) { try await $0.change(.assign(row($0))) },
+                Route(
+                    .DELETE,
+                    "\(base)/{member}",
+                    "Remove a \(member.noun) from a \(kind.noun)",
+                    needs: need,
+                    audit: audit.action("UNASSIGN")
+                ) { try await $0.change(.unassign(row($0))) },
+                Route(
+                    .POST,
+                    "\(base)/search",
+                    "Search the \(member.noun)s of a \(kind.noun)",
+                    needs: .login,
+                    audit: audit,
+                    takes: .search(.of(member.memberView)),
+                    gives: .page(member.memberView)
+                ) { call in
                     try await search(member, call) { book, id in
                         book.members.filter { $0.container == id }.map(\.member)
                     }
-                }.needing(.login),
+                },
             ]
         }
     }
@@ -95,7 +188,7 @@ enum EntityRoutes {
     @Sendable
     private static func quota(_ call: Call) async throws -> Response {
         let tenant = try await Self.existing(EntityID(.tenant, call.segments[3]), call)
-        let (limits, usage) = (tenant.quota, await call.backend.usage.usage(of: tenant.entity.name))
+        let (limits, usage) = (tenant.quota, await call.usage.usage(of: tenant.entity.name))
         func value(_ limit: Int64?) -> JSONValue { limit.map { .int($0) } ?? .null }
         let used = usage.map {
             JSONValue(members: ["runningInstances": .int($0.runningInstances), "storedBytes": .int($0.storedBytes)])
@@ -129,7 +222,7 @@ enum EntityRoutes {
             let (least, most) = (Self.passwordBytes.lowerBound, Self.passwordBytes.upperBound)
             throw Problem.invalid("Expected a password of \(least) to \(most) bytes")
         }
-        guard let hash = await call.backend.secrets.hash(password: password) else { throw Problem.tooBusyToHash }
+        guard let hash = await call.secrets.hash(password: password) else { throw Problem.tooBusyToHash }
         record.passwordHash = hash
         return record
     }

@@ -1,15 +1,15 @@
 package import Authentication
 package import Gateway
-import Glibc
+package import HTTPAPI
 import Identifiers
 import Identity
 package import Logging
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 import Synchronization
 
 /// Finds out who sends a request and whether they may, and keeps the audit log. A server without login has none.
-package final class Gatekeeper: Sendable {
+package final class Gatekeeper: Gate {
     package struct Settings: Sendable {
         /// Whether tenants are kept apart; without, everybody is in the default tenant alone.
         package var hasTenants = false
@@ -32,7 +32,7 @@ package final class Gatekeeper: Sendable {
 
     let settings: Settings
     let secrets = SecretChecker()
-    let audit: AuditWriter
+    private let audit: AuditWriter
     private let identities: any IdentityGateway
     /// What has been worked out from one book.
     private let principals = Mutex<(book: IdentityBook, byName: [String: Principal])>((.empty, [:]))
@@ -48,27 +48,31 @@ package final class Gatekeeper: Sendable {
     /// Writes what is left for the audit log. For when the server has answered its last request.
     package func finish() async { await self.audit.finish() }
 
-    /// By the system's clock.
-    static var now: GroupTime {
-        var time = timespec()
-        clock_gettime(CLOCK_REALTIME, &time)
-        return GroupTime(Int64(time.tv_sec) * 1_000 + Int64(time.tv_nsec) / 1_000_000)
+    package var hasTenants: Bool { self.settings.hasTenants }
+
+    package func auditor(for route: Route) -> Auditor {
+        let audited = AuditedRoute(route)
+        return { [audit] call, status in
+            guard let entry = audited.entry(for: call, status: status) else { return }
+            audit.add(entry, isFolded: audited.isFolded || AuditedRoute.hasFailed(status))
+            if entry.trail == .administration { await audit.settle() }
+        }
     }
 
     // MARK: Admission
 
     /// - Returns: nil for a route that is open to everybody.
     /// - Throws: `Problem`: 401, 403, 429 or 503.
-    func admit(_ call: Call, to need: RouteNeed) async throws -> Caller? {
+    package func admit(_ call: Call, to need: RouteNeed) async throws -> (any Caller)? {
         guard need != .open || self.settings.runner != nil else { return nil }
         let book = try await self.book()
         let proof = try await self.proof(of: call, book)
         guard let principal = self.principal(proof, book) else { throw Problem.unauthorized("an expired token") }
-        call.note?.set(principal)
-        call.client.peer.noteAdmitted()
+        call.note?.set(principal.access, isClient: principal.isClient)
+        call.peer.noteAdmitted()
         try need.check(principal.access)
         try self.charge(principal)
-        return Caller(proof: proof, principal: principal)
+        return Login(proof: proof, principal: principal, gate: self)
     }
 
     private func book() async throws(Problem) -> IdentityBook {
@@ -117,8 +121,8 @@ package final class Gatekeeper: Sendable {
             password: password,
             of: username,
             against: hash,
-            from: call.client.peer.network,
-            on: call.client.peer.proof
+            from: call.peer.network,
+            on: call.peer.proof
         )
         try Self.check(verdict, "a wrong user name or password")
         return .password(username: username, hash: hash)
@@ -129,7 +133,7 @@ package final class Gatekeeper: Sendable {
         let found = isSession ? "a session that has ended" : "a token that is wrong, revoked or expired"
         let tokenID = token.utf8.dropFirst(Self.tokenPrefix.utf8.count).prefix { $0 != UInt8(ascii: "_") }
         guard let record = book.token(String(decoding: tokenID, as: UTF8.self)), record.isSession == isSession,
-            !record.hasExpired(at: Self.now)
+            !record.hasExpired(at: SystemClock.now)
         else { throw Problem.unauthorized(found) }
         try Self.check(await self.secrets.check(token: token, against: record.secretHash), found)
         return .token(record)
@@ -147,7 +151,7 @@ package final class Gatekeeper: Sendable {
 
     /// - Returns: nil if the proof does not hold any more.
     private func principal(_ proof: Proof, _ book: IdentityBook) -> Principal? {
-        guard proof.holds(in: book, at: Self.now) else { return nil }
+        guard proof.holds(in: book, at: SystemClock.now) else { return nil }
         let name = proof.cacheName
         if let known = self.principals.withLock({ $0.book === book ? $0.byName[name] : nil }) { return known }
         let hasTenants = self.settings.hasTenants
@@ -162,31 +166,31 @@ package final class Gatekeeper: Sendable {
     }
 
     /// Whether a caller that was admitted earlier has lost none of its rights since.
-    func stillAdmits(_ caller: Caller) async -> Bool {
+    func stillAdmits(_ caller: Login) async -> Bool {
         // Whoever has left is told nothing anyway, but a server that shuts down cancels the wait and answers.
         let book = Task.isCancelled ? self.identities.lastKnown : try? await self.book()
         return book.flatMap { self.principal(caller.proof, $0) }?.access.covers(caller.access) ?? false
     }
 
-    /// Runs something that waits long, and cancels it soon after the caller loses a right.
-    ///
-    /// - Returns: nil if that has happened.
-    func whileAdmitted<Value: Sendable>(_ caller: Caller, _ body: @escaping @Sendable () async -> Value) async -> Value?
+    // MARK: Quotas
+
+    package func chargeRequest(to tenantID: String) throws(Problem) {
+        guard self.hasTenants, let rate = self.quota(of: tenantID)?.requestsPerSecond else { return }
+        try self.charge(tenant: tenantID, rate: rate)
+    }
+
+    package func checkRoom(in tenantID: String, startsInstance: Bool, bytes: Int64, for call: Call)
+        async throws(Problem)
     {
-        let value = await withTaskGroup(of: Value?.self) { tasks -> Value? in
-            tasks.addTask { await body() }
-            tasks.addTask {
-                while (try? await Task.sleep(for: .milliseconds(500))) != nil, await self.stillAdmits(caller) {}
-                return nil
-            }
-            var result: Value?
-            for await value in tasks {
-                result = result ?? value
-                tasks.cancelAll()
-            }
-            return result
-        }
-        return await self.stillAdmits(caller) ? value : nil
+        guard let quota = self.quota(of: tenantID),
+            quota.storedBytes != nil || startsInstance && quota.runningInstances != nil
+        else { return }
+        let wanted = TenantUsage(runningInstances: startsInstance ? 1 : 0, storedBytes: bytes)
+        try await call.usage.admit(wanted, to: tenantID, within: quota)
+    }
+
+    private func quota(of tenantID: String) -> TenantQuota? {
+        tenantID == defaultTenantID ? nil : self.identities.lastKnown[EntityID(.tenant, tenantID)]?.quota
     }
 
     /// A request counts against its sender, and then against every tenant that they belong to: so one user's excess
@@ -200,7 +204,7 @@ package final class Gatekeeper: Sendable {
     }
 
     /// Counts a request against a tenant's quota of requests a second.
-    func charge(tenant: String, rate: Int64) throws(Problem) {
+    private func charge(tenant: String, rate: Int64) throws(Problem) {
         guard self.tenantRates.admits(tenant, rate: rate) else {
             throw .tooMany("Expected at most \(rate) requests a second from tenant '\(tenant)', but got more")
         }
@@ -224,12 +228,6 @@ extension Request {
 extension Problem {
     static func unauthorized(_ found: String) -> Problem {
         Problem(status: 401, title: "UNAUTHORIZED", detail: "Expected valid credentials, but got \(found)")
-    }
-
-    static func forbidden(_ detail: String) -> Problem { Problem(status: 403, title: "FORBIDDEN", detail: detail) }
-
-    static func tooMany(_ detail: String) -> Problem {
-        Problem(status: 429, title: "RESOURCE_EXHAUSTED", detail: detail)
     }
 
     static let identitiesUnsure = Problem(

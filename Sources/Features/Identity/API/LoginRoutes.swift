@@ -1,23 +1,76 @@
 import Authentication
+import Gateway
+import HTTPAPI
 import Identifiers
 import Identity
 import JSON
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 
 /// The first administrator, API tokens, and sessions of browsers.
 enum LoginRoutes {
     private static let sessionSeconds: Int64 = 12 * 3_600
     private static let longestTokenSeconds: Int64 = 100 * 365 * 86_400
 
-    static let routes = [
-        Route(.POST, "/v2/setup/user", setUp).needing(.open),
-        Route(.POST, "/thalweg/v1/session", logIn).needing(.open),
-        Route(.DELETE, "/thalweg/v1/session", logOut).needing(.login),
-        Route(.POST, "/thalweg/v1/tokens", createToken).needing(.login),
-        Route(.POST, "/thalweg/v1/tokens/search", searchTokens).needing(.login),
-        Route(.DELETE, "/thalweg/v1/tokens/{tokenId}") { try await $0.change(.revoke(tokenID: String($0.parameter))) }
-            .needing(.login),
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/v2/authentication/me",
+            "Get who the caller is",
+            needs: .login,
+            audit: .user,
+            gives: [
+                "username": .text, "displayName email": .text.orNull, "authorizedComponents groups roles": [.text],
+                "tenants": [["tenantId": .text, "name description": .text.orNull]], "salesPlanType": .null,
+                "c8Links": .variables, "canLogout": .boolean,
+            ],
+            handler: user
+        ),
+        Route(
+            .POST,
+            "/v2/setup/user",
+            "Create the first administrator, who needs a password",
+            needs: .open,
+            audit: .user.action("CREATE"),
+            takes: EntityRoutes.creation(of: .user),
+            gives: .item(EntityKind.user.view),
+            status: 201,
+            handler: setUp
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/session",
+            "Log a browser in; the answer sets a cookie",
+            needs: .open,
+            audit: .session.action("CREATE"),
+            takes: ["username password": .name],
+            handler: logIn
+        ),
+        Route(.DELETE, "/thalweg/v1/session", "Log a browser out", needs: .login, audit: .session, handler: logOut),
+        Route(
+            .POST,
+            "/thalweg/v1/tokens",
+            "Create an API token, which is shown only here",
+            needs: .login,
+            audit: .user.action("CREATE"),
+            takes: ["username? name?": .text, "expiresInSeconds?": .integer(from: 1)],
+            gives: .item(newTokenView),
+            status: 201,
+            handler: createToken
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/tokens/search",
+            "Search tokens",
+            needs: .login,
+            audit: .user,
+            takes: .search(.of(tokenView)),
+            gives: .page(tokenView),
+            handler: searchTokens
+        ),
+        Route(.DELETE, "/thalweg/v1/tokens/{tokenId}", "Revoke a token", needs: .login, audit: .user) {
+            try await $0.change(.revoke(tokenID: String($0.parameter)))
+        },
     ]
 
     @Sendable
@@ -25,7 +78,7 @@ enum LoginRoutes {
         guard try await !call.book().isSetUp else {
             throw Problem.forbidden("Expected a cluster without an administrator, but this one has one")
         }
-        if let token = call.backend.gate?.settings.setupToken {
+        if let token = call.gatekeeper?.settings.setupToken {
             let shown = Request.credentials(in: call.request.header("Authorization") ?? "").value
             guard SecretHash.areEqual(shown, token) else {
                 throw Problem.forbidden(
@@ -37,6 +90,41 @@ enum LoginRoutes {
         let user = try await EntityRoutes.record(.user, name: nil, call)
         guard !user.passwordHash.isEmpty else { throw Problem.invalid("Expected a 'password', but got none") }
         return try await call.change(.setUp(user)) { _ in .item(user.row, EntityKind.user.view, status: 201) }
+    }
+
+    /// Without login everybody is the same one, who may use everything.
+    @Sendable
+    private static func user(_ call: Call) async throws -> Response {
+        let book = call.caller == nil ? IdentityBook.empty : try await call.book()
+        let user = call.login?.proof.username.flatMap { book[EntityID(.user, $0)] }
+        let components = call.access?.resources(Permission("COMPONENT", "ACCESS"))
+        var isSession = false
+        if case .token(let token)? = call.login?.proof { isSession = token.isSession }
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("username", call.access.map { $0.userName ?? $0.subject } ?? "anonymous")
+        writer.optionalMember("displayName", user?.title)
+        writer.optionalMember("email", user?.email)
+        writer.stringsMember("authorizedComponents", components ?? ["*"])
+        writer.key("tenants")
+        writer.beginArray()
+        for tenant in (call.access?.tenants ?? [defaultTenantID]).compactMap({ book[EntityID(.tenant, $0)] }) {
+            writer.beginObject()
+            writer.optionalMember("name", tenant.title)
+            writer.member("tenantId", tenant.entity.name)
+            writer.optionalMember("description", tenant.details)
+            writer.endObject()
+        }
+        writer.endArray()
+        writer.stringsMember("groups", call.access?.groups ?? [])
+        writer.stringsMember("roles", (call.login?.principal.entities ?? []).filter { $0.kind == .role }.map(\.name))
+        writer.nullMember("salesPlanType")
+        writer.key("c8Links")
+        writer.beginObject()
+        writer.endObject()
+        writer.member("canLogout", isSession)
+        writer.endObject()
+        return .json(writer)
     }
 
     // MARK: Tokens
@@ -63,8 +151,8 @@ enum LoginRoutes {
     {
         let tokenID = SecretHash.randomText(bytes: 8)
         let token = "\(Gatekeeper.tokenPrefix)\(tokenID)_\(SecretHash.randomText(bytes: 32))"
-        guard let hash = await call.backend.secrets.hash(token: token) else { throw Problem.tooBusyToHash }
-        var record = TokenRecord(tokenID, of: username, secretHash: hash, at: Gatekeeper.now)
+        guard let hash = await call.secrets.hash(token: token) else { throw Problem.tooBusyToHash }
+        var record = TokenRecord(tokenID, of: username, secretHash: hash, at: SystemClock.now)
         record.expiresAt = seconds.map { record.createdAt.later(by: $0 * 1_000) }
         call.note?.set(entity: tokenID)
         call.note?.set(related: username)
@@ -74,13 +162,13 @@ enum LoginRoutes {
     @Sendable
     private static func createToken(_ call: Call) async throws -> Response {
         let body = try call.object(allowed: ["username", "name", "expiresInSeconds"], isRequired: false)
-        let username = try body.string("username") ?? call.caller?.proof.username ?? body.requiredString("username")
+        let username = try body.string("username") ?? call.login?.proof.username ?? body.requiredString("username")
         try call.authorize(account: username)
         let seconds = try body.integer("expiresInSeconds", in: 1...Self.longestTokenSeconds)
         var (token, record) = try await Self.draw(for: username, seconds: seconds, call)
         record.title = try body.string("name")
         var checked: [UInt8] = []
-        if case .password(username, let hash)? = call.caller?.proof { checked = hash }
+        if case .password(username, let hash)? = call.login?.proof { checked = hash }
         return try await call.change(.issue(record, passwordHash: checked)) { _ in
             .item(ViewRow(values: Self.row(record).values + [.text(token)]), Self.newTokenView, status: 201)
         }
@@ -88,7 +176,7 @@ enum LoginRoutes {
 
     @Sendable
     private static func searchTokens(_ call: Call) async throws -> Response {
-        let (now, own) = (Gatekeeper.now, call.caller?.proof.username)
+        let (now, own) = (SystemClock.now, call.login?.proof.username)
         let tokens = try await call.book().tokens.filter { token in
             !token.hasExpired(at: now)
                 && (token.username == own
@@ -101,7 +189,7 @@ enum LoginRoutes {
 
     @Sendable
     private static func logIn(_ call: Call) async throws -> Response {
-        guard let gate = call.backend.gate else {
+        guard let gate = call.gatekeeper else {
             throw Problem(status: 409, title: "INVALID_STATE", detail: "This server has no login; --auth turns it on")
         }
         let body = try call.object(allowed: ["username", "password"])
@@ -118,7 +206,7 @@ enum LoginRoutes {
 
     @Sendable
     private static func logOut(_ call: Call) async throws -> Response {
-        guard case .token(let session)? = call.caller?.proof, session.isSession else {
+        guard case .token(let session)? = call.login?.proof, session.isSession else {
             throw Problem.notFound("Expected the cookie of a session, but got none")
         }
         return try await call.change(.revoke(tokenID: session.tokenID)) { _ in Self.cookie("", seconds: 0, call) }

@@ -1,9 +1,10 @@
 import Authentication
+import HTTPAPI
 import Identifiers
 import Identity
 import Objects
-import ProcessEngine
 import Runners
+import StateMachine
 
 /// How somebody has shown who they are.
 enum Proof: Sendable {
@@ -89,47 +90,19 @@ extension Principal {
     }
 }
 
-/// Who sends a request to a server with login.
-final class Caller: Sendable {
+/// A caller, with how they have logged in.
+final class Login: Caller {
     let proof: Proof
     let principal: Principal
+    private let gate: Gatekeeper
 
-    init(proof: Proof, principal: Principal) {
+    init(proof: Proof, principal: Principal, gate: Gatekeeper) {
         self.proof = proof
         self.principal = principal
+        self.gate = gate
     }
 
     var access: Access { self.principal.access }
-}
 
-extension Call {
-    /// Nil on a server without login, where everybody may do everything.
-    var access: Access? { self.caller?.access }
-
-    /// The command with the caller's rights, which its group checks. Every command of a client goes through here.
-    func signed(_ command: Command) -> Command {
-        guard let caller else { return command }
-        return Command(command.content, by: Requester(caller.access))
-    }
-
-    /// Runs a check of rights here, not in a group.
-    func authorize(_ check: (Access) throws -> Void) throws {
-        guard let access else { return }
-        do { try check(access) } catch let rejection as Rejection { throw Problem.forbidden(rejection.reason) }
-    }
-
-    /// The same call, but its queries show everything. For checks that must not depend on what the caller may read:
-    /// authorize first.
-    var seeingAll: Call {
-        var call = self
-        call.seesAll = true
-        return call
-    }
-
-    /// The same call, but its queries show only instances on which the caller has this permission as well.
-    func narrowed(to permission: Permission) -> Call {
-        var call = self
-        call.itemPermission = permission
-        return call
-    }
+    func isStillAdmitted() async -> Bool { await self.gate.stillAdmits(self) }
 }

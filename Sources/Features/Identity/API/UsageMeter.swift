@@ -1,6 +1,7 @@
 import Gateway
+import HTTPAPI
 import Identity
-import ProcessEngine
+import StateMachine
 import Synchronization
 
 /// Keeps tenants within their quotas of instances and bytes, by figures that it reads from the state now and then
@@ -157,39 +158,5 @@ extension TenantQuota {
         }
         guard let limit = self.storedBytes, wanted.storedBytes > 0, total.storedBytes > limit else { return nil }
         return "its quota is \(limit) stored bytes, it has \(usage.storedBytes), and this brings \(wanted.storedBytes)"
-    }
-}
-
-extension Call {
-    /// Refuses new work for a tenant that is at its quota. What running instances need in order to end is never
-    /// refused. The size of the request's body stands for the bytes that it will store, unless they are given.
-    func checkQuota(of tenantID: String, startsInstance: Bool, bytes: Int64? = nil) async throws(Problem) {
-        // Who is no member gets 403 from the group, and learns nothing of the tenant here.
-        guard self.access?.belongs(to: tenantID) == true else { return }
-        try await self.checkRoom(in: tenantID, startsInstance: startsInstance, bytes: bytes)
-    }
-
-    /// Treats a request whose signature is right like a start by a member of the tenant.
-    func checkQuotas(ofWebhookIn tenantID: String) async throws(Problem) {
-        guard let gate = self.backend.gate else { return }
-        if gate.settings.hasTenants, let rate = self.quota(of: tenantID)?.requestsPerSecond {
-            try gate.charge(tenant: tenantID, rate: rate)
-        }
-        try await self.checkRoom(in: tenantID, startsInstance: true, bytes: nil)
-    }
-
-    private func quota(of tenantID: String) -> TenantQuota? {
-        tenantID == defaultTenantID ? nil : self.backend.identities?.lastKnown[EntityID(.tenant, tenantID)]?.quota
-    }
-
-    private func checkRoom(in tenantID: String, startsInstance: Bool, bytes: Int64?) async throws(Problem) {
-        guard let quota = self.quota(of: tenantID),
-            quota.storedBytes != nil || startsInstance && quota.runningInstances != nil
-        else { return }
-        let wanted = TenantUsage(
-            runningInstances: startsInstance ? 1 : 0,
-            storedBytes: bytes ?? Int64(self.request.body.count)
-        )
-        try await self.backend.usage.admit(wanted, to: tenantID, within: quota)
     }
 }

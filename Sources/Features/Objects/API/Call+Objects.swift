@@ -1,8 +1,9 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOCore
 import Objects
-import ProcessEngine
+import StateMachine
 
 /// One version of an object, as a search has found it.
 struct FoundObject: Sendable {
@@ -28,23 +29,9 @@ extension Call {
 
     var blobs: any BlobGateway {
         get throws(Problem) {
-            guard let blobs = self.backend.configuration.blobs else { throw .unsupported("Keeping large objects") }
+            guard let blobs = self.services[(any BlobGateway).self] else { throw .unsupported("Keeping large objects") }
             return blobs
         }
-    }
-
-    /// The first value of a query parameter.
-    func queryText(_ name: String) -> String? { self.queryValue(name).map { Self.unescaped($0.utf8) } }
-
-    func queryNumber(_ name: String, in bounds: ClosedRange<Int64>) throws(Problem) -> Int64? {
-        guard let text = self.queryText(name) else { return nil }
-        guard let number = Int64(text), bounds.contains(number) else {
-            throw .invalid(
-                "Expected a number from \(bounds.lowerBound) to \(bounds.upperBound) for the query parameter "
-                    + "'\(name)', but got \(Problem.quoted(text))"
-            )
-        }
-        return number
     }
 
     func authorize(_ permission: Permission, on collection: String, tenantID: String) throws {
@@ -56,7 +43,7 @@ extension Call {
 
     /// What a transfer holds for as long as it lasts.
     func reserveTransfer(size: Int64?) throws -> [any Sendable] {
-        guard let wait = self.client.seat.beginWait() else { throw Problem.tooManyWaits }
+        let wait = try self.beginWait()
         do { return [wait, try self.blobs.reserveMemory(size: size)] } catch let failure as BlobFailure {
             throw Problem(failure)
         }
@@ -171,12 +158,6 @@ extension Call {
             return nil
         }
         return first < size ? first..<min(last, size - 1) + 1 : 0..<0
-    }
-}
-
-extension View {
-    func equals(_ field: String, _ value: ViewValue) -> SearchFilter {
-        .compare(field: self.position(field), .equal, values: [value])
     }
 }
 

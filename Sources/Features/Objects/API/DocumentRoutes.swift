@@ -1,11 +1,12 @@
 import Authentication
 import Gateway
+import HTTPAPI
 import Hashing
 import Identifiers
 import JSON
 import NIOHTTP1
 import Objects
-import ProcessEngine
+import StateMachine
 
 /// Camunda 8's documents. A store is a collection, and a document is an object that is never replaced.
 enum DocumentRoutes {
@@ -36,47 +37,73 @@ enum DocumentRoutes {
     private static let inStore: Shape = ["storeId?": .name]
     private static let withHash = inStore.and(["contentHash?": .name])
 
-    static let routes = [
-        Route(.POST, "/v2/documents", body: .stream, query: ["storeId", "documentId"], create)
-            .needing(.oneOf([.createObject])).described(
-                .init(
-                    "Upload a document",
-                    takes: ["file": .file, "metadata?": metadata],
-                    query: inStore.and(["documentId?": .name]),
-                    gives: reference,
-                    status: 201
-                )
-            ),
-        Route(.POST, "/v2/documents/batch", body: .stream, query: ["storeId"], createSeveral)
-            .needing(.oneOf([.createObject])).described(
-                .init(
-                    "Upload several documents",
-                    takes: ["files": [.file], "metadataList?": [metadata]],
-                    query: inStore,
-                    answers: [.json(batch, status: 201), .json(batch, status: 207)]
-                )
-            ),
-        Route(.GET, "/v2/documents/{documentId}", query: ["storeId", "contentHash"]) {
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/documents",
+            "Upload a document",
+            needs: .oneOf([.createObject]),
+            audit: .resource.action("CREATE"),
+            body: .stream,
+            takes: ["file": .file, "metadata?": metadata],
+            query: inStore.and(["documentId?": .name]),
+            gives: reference,
+            status: 201,
+            handler: create
+        ),
+        Route(
+            .POST,
+            "/v2/documents/batch",
+            "Upload several documents",
+            needs: .oneOf([.createObject]),
+            audit: .resource,
+            body: .stream,
+            takes: ["files": [.file], "metadataList?": [metadata]],
+            query: inStore,
+            answers: [.json(batch, status: 201), .json(batch, status: 207)],
+            handler: createSeveral
+        ),
+        Route(
+            .GET,
+            "/v2/documents/{documentId}",
+            "Download a document",
+            needs: .oneOf([.readObject]),
+            audit: .resource,
+            query: withHash,
+            answers: ObjectRoutes.content
+        ) {
             try await $0.content(of: found($0))
-        }
-        .needing(.oneOf([.readObject]))
-        .described(.init("Download a document", query: withHash, answers: ObjectRoutes.content)),
-        Route(.DELETE, "/v2/documents/{documentId}", query: ["storeId"]) {
+        },
+        Route(
+            .DELETE,
+            "/v2/documents/{documentId}",
+            "Delete a document",
+            needs: .oneOf([.deleteObject]),
+            audit: .resource,
+            query: inStore
+        ) {
             try await $0.perform(Command(DeleteObject(named($0))))
-        }
-        .needing(.oneOf([.deleteObject])).described(.init("Delete a document", query: inStore)),
-        Route(.POST, "/v2/documents/{documentId}/links", query: ["storeId", "contentHash"], link)
-            .needing(.oneOf([.readObject])).described(
-                .init(
-                    "Make a link by which anybody can download a document for a while",
-                    takes: ["timeToLive?": .integer(in: linkLifetimes)],
-                    query: withHash,
-                    gives: ["url": .text, "expiresAt": .date],
-                    status: 201
-                )
-            ),
-        Route(.GET, linkPath + "/{objectKey}", follow).needing(.open).described(
-            .init("Download by a link", query: ["until": .integer, "signature": .name], answers: ObjectRoutes.content)
+        },
+        Route(
+            .POST,
+            "/v2/documents/{documentId}/links",
+            "Make a link by which anybody can download a document for a while",
+            needs: .oneOf([.readObject]),
+            audit: .resource,
+            takes: ["timeToLive?": .integer(in: linkLifetimes)],
+            query: withHash,
+            gives: ["url": .text, "expiresAt": .date],
+            status: 201,
+            handler: link
+        ),
+        Route(
+            .GET,
+            linkPath + "/{objectKey}",
+            "Download by a link",
+            needs: .open,
+            query: ["until": .integer, "signature": .name],
+            answers: ObjectRoutes.content,
+            handler: follow
         ),
     ]
 
@@ -230,7 +257,7 @@ enum DocumentRoutes {
     @Sendable
     private static func link(_ call: Call) async throws -> Response {
         let body = try call.object(allowed: ["timeToLive"], isRequired: false)
-        let until = Gatekeeper.now.rawValue + (try body.integer("timeToLive", in: linkLifetimes) ?? 3_600_000)
+        let until = SystemClock.now.rawValue + (try body.integer("timeToLive", in: linkLifetimes) ?? 3_600_000)
         let object = try await found(call)
         let scheme = call.backend.configuration.tls == nil ? "http" : "https"
         let origin = "\(scheme)://\(call.request.header("Host") ?? "localhost")"
@@ -250,7 +277,7 @@ enum DocumentRoutes {
         let (key, until) = (try call.key("objectKey"), try call.queryNumber("until", in: 0...Int64.max) ?? 0)
         try call.checkQuery(["until", "signature"])
         let refusal = Problem.notFound("Expected a valid link, but it is wrong or has expired, or its object is gone")
-        guard until > Gatekeeper.now.rawValue, let given = call.queryText("signature") else { throw refusal }
+        guard until > SystemClock.now.rawValue, let given = call.queryText("signature") else { throw refusal }
         let row = try await call.seeingAll.queries { try await $0.row(.objectContent, key: key, consistency: $1) }
         guard let object = row.map(FoundObject.init), SecretHash.areEqual(given, signature(object, until: until))
         else { throw refusal }
@@ -296,7 +323,7 @@ private struct UploadedFile {
         }
         if let own = given.json("customProperties") { command.draft.metadata = try ObjectIntake.checked(metadata: own) }
         guard let text = try given.string("expiresAt") else { return command }
-        guard let time = DateTime.milliseconds(text).map({ GroupTime($0) }), time > Gatekeeper.now else {
+        guard let time = DateTime.milliseconds(text).map({ GroupTime($0) }), time > SystemClock.now else {
             throw Problem.invalid(
                 "Expected a time to come, with its offset, for 'expiresAt', but got \(Problem.quoted(text))"
             )

@@ -1,8 +1,9 @@
 import Authentication
 import Gateway
+import HTTPAPI
 import JSON
 import Objects
-import ProcessEngine
+import StateMachine
 
 /// Takes in the objects of one request: small ones go into their commands, large ones to the nodes' disks.
 final class ObjectIntake {
@@ -25,7 +26,7 @@ final class ObjectIntake {
         // With room for what a form has around its file.
         guard self.announced ?? 0 <= ObjectLimits.objectBytes + (1 << 20) else { throw Self.tooLarge }
         try await call.checkQuota(of: tenantID, startsInstance: false, bytes: self.announced ?? 1)
-        if call.request.pipe != nil {
+        if call.request.isStreamed {
             self.reservations = try call.reserveTransfer(size: self.announced ?? Self.smallBytes)
         }
     }

@@ -1,14 +1,12 @@
 import Gateway
+import HTTPAPI
 import JSON
 import Objects
-import ProcessEngine
+import StateMachine
 
 /// Turns a query over the fields of JSON objects into a search over their terms (decision 171).
 struct ObjectQuery {
-    static let shape = Shape.search(.of(.object), filter: .variables).replacing(
-        "sort",
-        by: [["field": .name, "order?": .words(["ASC", "DESC"])]]
-    )
+    static let shape = Shape.search(.of(.object), filter: .variables, sortField: .name)
 
     private static let view = View.objectContent
     private static let listLimit = 1_000
@@ -109,11 +107,5 @@ struct ObjectQuery {
                 }
             }
         }
-    }
-}
-
-extension Shape {
-    fileprivate func replacing(_ name: String, by shape: Shape) -> Shape {
-        .object(self.properties.map { $0.name == name ? Property(name: name, isRequired: false, shape: shape) : $0 })
     }
 }

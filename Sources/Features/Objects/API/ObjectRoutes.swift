@@ -1,121 +1,107 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
 import Objects
-import ProcessEngine
+import StateMachine
 
 /// Objects and their collections (docs/objects.md).
 enum ObjectRoutes {
     private static let object = "/thalweg/v1/objects/{collection}/{name}"
     private static let collection = "/thalweg/v1/collections/{collection}"
-    private static let inTenant: Shape = ["tenantId?": .tenant]
-    private static let reading = inTenant.and(["consistency?": OpenAPIDocument.consistency])
+    private static let reading = Shape.inTenant.and(["consistency?": .consistency])
     private static let version: Shape = ["version?": .integer(from: 1)]
     private static let lifetime: Shape = ["timeToLive?": .integer(in: ObjectLimits.timeToLive)]
     private static let item = Shape.item(.object).and(["document": DocumentRoutes.reference])
 
-    static let content: [RouteManual.Success] = [
+    static let content: [Route.Success] = [
         .other("*/*"), .init(status: 206, contentType: "*/*"), .init(status: 304),
     ]
 
-    static let routes = [
-        Route.search("/thalweg/v1/objects/search", .object).needing(.login),
-        Route.search("/thalweg/v1/collections/search", .collection).needing(.login),
-        route(
+    static let routes: [Route] = [
+        Route.search("/thalweg/v1/objects/search", .object, needs: .login, audit: .resource),
+        Route.search("/thalweg/v1/collections/search", .collection, needs: .login, audit: .resource),
+        Route(
             .PUT,
             object,
+            "Store a new version of an object. Takes If-Match, If-None-Match and Thalweg-Metadata",
+            needs: .oneOf([.createObject]),
+            audit: .resource,
             body: .stream,
-            .createObject,
-            put,
-            .init(
-                "Store a new version of an object. Takes If-Match, If-None-Match and Thalweg-Metadata",
-                takes: .file,
-                query: inTenant.and(lifetime).and([
-                    "fileName? processDefinitionId?": .name, "processInstanceKey?": .key,
-                ]),
-                answers: [.json(item), .json(item, status: 201)]
-            )
-        ),
-        route(
+            takes: .file,
+            query: Shape.inTenant.and(lifetime).and([
+                "fileName? processDefinitionId?": .name, "processInstanceKey?": .key,
+            ]),
+            answers: [.json(item), .json(item, status: 201)],
+            handler: put
+        ).withStrictQuery,
+        Route(
             .GET,
             object,
-            .readObject,
-            { try await $0.content(of: found($0)) },
-            .init(
-                "Get the content of an object. Takes Range and conditions",
-                query: reading.and(version),
-                answers: content
-            )
-        ),
-        route(
+            "Get the content of an object. Takes Range and conditions",
+            needs: .oneOf([.readObject]),
+            audit: .resource,
+            query: reading.and(version),
+            answers: content
+        ) { try await $0.content(of: found($0)) }.withStrictQuery,
+        Route(
             .GET,
             object + "/metadata",
-            .readObject,
-            { try await describe(found($0).row).answering($0) },
-            .init("Get all of an object but its content", query: reading.and(version), gives: item)
-        ),
-        route(
+            "Get all of an object but its content",
+            needs: .oneOf([.readObject]),
+            audit: .resource,
+            query: reading.and(version),
+            gives: item
+        ) { try await describe(found($0).row).answering($0) }.withStrictQuery,
+        Route(
             .DELETE,
             object,
-            .deleteObject,
-            delete,
-            .init("Delete an object, or one of its older versions. Takes If-Match", query: inTenant.and(version))
-        ),
-        route(
+            "Delete an object, or one of its older versions. Takes If-Match",
+            needs: .oneOf([.deleteObject]),
+            audit: .resource,
+            query: Shape.inTenant.and(version),
+            handler: delete
+        ).withStrictQuery,
+        Route(
             .PUT,
             collection,
-            .deleteObject,
-            configure,
-            .init(
-                "Create a collection, or replace its settings",
-                takes: lifetime.and(["indexes?": [.name], "keepVersions?": .integer(in: ObjectLimits.versions)]),
-                query: inTenant
-            )
-        ),
-        route(
+            "Create a collection, or replace its settings",
+            needs: .oneOf([.deleteObject]),
+            audit: .resource,
+            takes: lifetime.and(["indexes?": [.name], "keepVersions?": .integer(in: ObjectLimits.versions)]),
+            query: .inTenant,
+            handler: configure
+        ).withStrictQuery,
+        Route(
             .GET,
             collection,
-            .readObject,
-            { try await .item(settings($0), .collection).answering($0) },
-            .init("Get one collection", query: reading, gives: .item(.collection))
-        ),
-        route(
+            "Get one collection",
+            needs: .oneOf([.readObject]),
+            audit: .resource,
+            query: reading,
+            gives: .item(.collection)
+        ) { try await .item(settings($0), .collection).answering($0) }.withStrictQuery,
+        Route(
             .DELETE,
             collection,
-            .deleteObject,
-            { try await $0.perform(Command(DeleteCollection(collectionName($0), tenantID: tenantID($0)))) },
-            .init("Delete a collection that is empty", query: inTenant)
-        ),
-        route(
+            "Delete a collection that is empty",
+            needs: .oneOf([.deleteObject]),
+            audit: .resource,
+            query: .inTenant
+        ) { try await $0.perform(Command(DeleteCollection(collectionName($0), tenantID: tenantID($0)))) }
+        .withStrictQuery,
+        Route(
             .POST,
             collection + "/search",
-            .readObject,
-            { try await ObjectQuery(settings($0)).answer($0) },
-            .init(
-                "Query JSON objects by their indexed fields",
-                takes: ObjectQuery.shape,
-                query: reading,
-                gives: .page(of: .item(.objectContent))
-            )
-        ),
+            "Query JSON objects by their indexed fields",
+            needs: .oneOf([.readObject]),
+            audit: .resource,
+            takes: ObjectQuery.shape,
+            query: reading,
+            gives: .page(of: .item(.objectContent))
+        ) { try await ObjectQuery(settings($0)).answer($0) }.withStrictQuery,
     ]
-
-    /// A route that refuses the query parameters that its manual does not have.
-    private static func route(
-        _ method: HTTPMethod,
-        _ pattern: String,
-        body: BodyUse? = nil,
-        _ permission: Permission,
-        _ handler: @escaping Route.Handler,
-        _ manual: RouteManual
-    ) -> Route {
-        let known = manual.query.properties.map(\.name)
-        return Route(method, pattern, body: body) { call in
-            try call.checkQuery(known)
-            return try await handler(call)
-        }.needing(.oneOf([permission])).described(manual)
-    }
 
     // MARK: Names
 

@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import ProcessEngine
 
 /// Results of instances that ended while their creation was repeated: the engine knows them no more, searches do.

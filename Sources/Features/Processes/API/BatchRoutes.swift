@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -11,35 +12,148 @@ enum BatchRoutes {
     private static let pageLimit = 10_000
     private static let dryRun = ["dryRun"]
 
-    static let routes = [
-        Route(.POST, "/v2/process-instances/cancellation", query: dryRun) { call in
+    static let createdShape = Shape.named(
+        "BatchOperationCreated",
+        ["batchOperationKey": .key, "batchOperationType": .text]
+    )
+
+    private static let filterShape = Shape.operationReference.and([
+        "filter": .named("ProcessInstanceFilter", .filter(.of(.processInstance)))
+    ])
+    private static let forecastShape: Shape = [
+        "dryRun hasMoreTotalItems": .boolean, "batchOperationType": .text, "operationsTotalCount triedCount": .integer,
+        "failures": [["itemKey processInstanceKey": .key, "errorMessage": .text]],
+    ]
+    private static let resultShape = Shape.anyOf([createdShape, .named("BatchOperationForecast", forecastShape)])
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/process-instances/cancellation",
+            "Cancel all instances that a filter names",
+            needs: .oneOf([.cancelInstance]),
+            audit: .processInstance.action("CANCEL"),
+            takes: filterShape,
+            flags: dryRun,
+            gives: resultShape
+        ) { call in
             try await begin(call, .init(.cancel), selection(call.filteredBody(), rootsOnly: true))
         },
-        Route(.POST, "/v2/process-instances/suspension", query: dryRun + SuspensionOptions.parameters) { call in
+        Route(
+            .POST,
+            "/v2/process-instances/suspension",
+            "Suspend all instances that a filter names",
+            needs: .oneOf([.suspendInstance]),
+            audit: .processInstance.action("SUSPEND"),
+            takes: filterShape,
+            flags: dryRun + SuspensionOptions.parameters,
+            gives: resultShape
+        ) { call in
             let operation = Command.CreateBatchOperation(.suspend, suspension: try SuspensionOptions(call))
             return try await begin(call, operation, selection(call.filteredBody(), states: ["ACTIVE"]))
         },
-        Route(.POST, "/v2/process-instances/resumption", query: dryRun) { call in
+        Route(
+            .POST,
+            "/v2/process-instances/resumption",
+            "Resume all instances that a filter names",
+            needs: .oneOf([.suspendInstance]),
+            audit: .processInstance.action("RESUME"),
+            takes: filterShape,
+            flags: dryRun,
+            gives: resultShape
+        ) { call in
             try await begin(call, .init(.resume), selection(call.filteredBody(), states: ["SUSPENDED"]))
         },
-        Route(.POST, "/v2/process-instances/deletion", query: dryRun) { call in
+        Route(
+            .POST,
+            "/v2/process-instances/deletion",
+            "Delete all instances that a filter names",
+            needs: .oneOf([.deleteInstance]),
+            audit: .processInstance.action("DELETE"),
+            takes: filterShape,
+            flags: dryRun,
+            gives: resultShape
+        ) { call in
             let ended = try selection(call.filteredBody(), states: ["COMPLETED", "TERMINATED"], rootsOnly: true)
             return try await begin(call, .init(.delete), ended)
         },
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/deletion", delete),
-        Route(.POST, "/v2/process-instances/incident-resolution", query: dryRun) { call in
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/deletion",
+            "Delete an instance that has ended",
+            needs: .oneOf([.deleteInstance]),
+            audit: .processInstance.action("DELETE"),
+            takes: Shape.operationReference,
+            handler: delete
+        ),
+        Route(
+            .POST,
+            "/v2/process-instances/incident-resolution",
+            "Resolve the incidents of all instances that a filter names",
+            needs: .oneOf([.updateInstance]),
+            audit: .processInstance.action("RESOLVE"),
+            takes: filterShape,
+            flags: dryRun,
+            gives: resultShape
+        ) { call in
             let active = try selection(call.filteredBody(), states: ["ACTIVE"])
             return try await begin(call, .init(.resolveIncident), incidents(of: active.filter))
         },
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/incident-resolution", resolveIncidents),
-        Route(.POST, "/v2/process-instances/migration", query: dryRun, migrate),
-        Route(.POST, "/v2/process-instances/modification", query: dryRun, modify),
-        Route.search("/v2/batch-operations/search", .batchOperation),
-        Route.row("/v2/batch-operations/{batchOperationKey}", .batchOperation),
-        Route.search("/v2/batch-operation-items/search", .batchItem),
-        Route(.POST, "/v2/batch-operations/{batchOperationKey}/suspension") { try await control($0, .suspend) },
-        Route(.POST, "/v2/batch-operations/{batchOperationKey}/resumption") { try await control($0, .resume) },
-        Route(.POST, "/v2/batch-operations/{batchOperationKey}/cancellation") { try await control($0, .cancel) },
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/incident-resolution",
+            "Resolve all incidents of an instance",
+            needs: .oneOf([.updateInstance]),
+            audit: .processInstance.action("RESOLVE"),
+            gives: createdShape,
+            handler: resolveIncidents
+        ),
+        Route(
+            .POST,
+            "/v2/process-instances/migration",
+            "Migrate all instances that a filter names",
+            needs: .oneOf([.updateInstance]),
+            audit: .processInstance.action("MIGRATE"),
+            takes: filterShape.and(["migrationPlan": InstanceChangeRoutes.planShape]),
+            flags: dryRun,
+            gives: resultShape,
+            handler: migrate
+        ),
+        Route(
+            .POST,
+            "/v2/process-instances/modification",
+            "Modify all instances that a filter names",
+            needs: .oneOf([.modifyInstance]),
+            audit: .processInstance.action("MODIFY"),
+            takes: filterShape.and(["moveInstructions": InstanceChangeRoutes.mappingsShape]),
+            flags: dryRun,
+            gives: resultShape,
+            handler: modify
+        ),
+        Route.search("/v2/batch-operations/search", .batchOperation, needs: .login, audit: .batch),
+        Route.row("/v2/batch-operations/{batchOperationKey}", .batchOperation, needs: .login, audit: .batch),
+        Route.search("/v2/batch-operation-items/search", .batchItem, needs: .login),
+        Route(
+            .POST,
+            "/v2/batch-operations/{batchOperationKey}/suspension",
+            "Suspend a batch operation",
+            needs: .oneOf([.updateBatch]),
+            audit: .batch.action("SUSPEND")
+        ) { try await control($0, .suspend) },
+        Route(
+            .POST,
+            "/v2/batch-operations/{batchOperationKey}/resumption",
+            "Resume a batch operation",
+            needs: .oneOf([.updateBatch]),
+            audit: .batch.action("RESUME")
+        ) { try await control($0, .resume) },
+        Route(
+            .POST,
+            "/v2/batch-operations/{batchOperationKey}/cancellation",
+            "Cancel a batch operation",
+            needs: .oneOf([.updateBatch]),
+            audit: .batch.action("CANCEL")
+        ) { try await control($0, .cancel) },
     ]
 
     private static func control(_ call: Call, _ action: BatchAction) async throws -> Response {
@@ -183,6 +297,8 @@ enum BatchRoutes {
         guard case .made(let key, _) = try await call.submit(.createBatchOperation(command)) else {
             throw Call.unexpectedAnswer(Command.CreateBatchOperation.name)
         }
+        // It belongs to no tenant, whatever the answer says.
+        call.note?.set(created: key, tenantID: nil)
         do {
             try await Self.fill(key, with: page.items, search, call)
         } catch {

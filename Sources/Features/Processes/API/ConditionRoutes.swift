@@ -1,10 +1,25 @@
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
 /// Conditions that start process instances.
 enum ConditionRoutes {
-    static let routes = [Route(.POST, "/v2/conditionals/evaluation", evaluate)]
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/conditionals/evaluation",
+            "Start the processes whose start conditions hold",
+            needs: .oneOf([.createInstance]),
+            audit: .processInstance.action("EVALUATE"),
+            takes: Shape.payload.and(["processDefinitionKey?": .key]),
+            gives: [
+                "conditionalEvaluationKey": .key, "tenantId": .text,
+                "processInstances": [["processDefinitionKey processInstanceKey": .key]],
+            ],
+            handler: evaluate
+        )
+    ]
 
     @Sendable
     private static func evaluate(_ call: Call) async throws -> Response {
@@ -18,6 +33,7 @@ enum ConditionRoutes {
         guard let evaluation = try await call.submit(command).evaluation else {
             throw Call.unexpectedAnswer(Command.EvaluateConditions.name)
         }
+        call.note?.set(created: evaluation.key, tenantID: evaluation.tenantID)
         var writer = JSONWriter()
         writer.beginObject()
         writer.keyMember("conditionalEvaluationKey", evaluation.key)

@@ -1,3 +1,5 @@
+import BundlesFeature
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -7,7 +9,32 @@ enum DeploymentRoutes {
     private static let nameLengthLimit = 1024
     private static let resourceLimit = 500
 
-    static let routes = [Route(.POST, "/v2/deployments", body: .multipart, deploy)]
+    private static let deployedShape: Shape = [
+        "processDefinition": .anyOf([
+            [
+                "processDefinitionId resourceName tenantId": .text, "processDefinitionVersion": .integer,
+                "processDefinitionKey": .key,
+            ], .null,
+        ]),
+        "resource": .anyOf([
+            ["resourceId resourceName tenantId": .text, "version": .integer, "resourceKey": .key], .null,
+        ]),
+        "decisionDefinition decisionRequirements form": .null,
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/deployments",
+            "Deploy models and other files together",
+            needs: .oneOf([.deploy]),
+            audit: .resource.action("CREATE"),
+            body: .multipart,
+            takes: ["resources": [.file], "tenantId?": .tenant],
+            gives: ["deploymentKey": .key, "tenantId": .text, "deployments": [deployedShape]],
+            handler: deploy
+        )
+    ]
 
     @Sendable
     private static func deploy(_ call: Call) async throws -> Response {
@@ -34,6 +61,7 @@ enum DeploymentRoutes {
         resources = try await BundleRoutes.compiled(resources)
         let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
+        call.note?.set(created: deployment.key, tenantID: deployment.tenantID)
         return Self.response(deployment)
     }
 

@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import JSON
 import ProcessEngine
 
@@ -6,8 +7,6 @@ import ProcessEngine
 extension Call {
     /// Items of a batch operation that are tried.
     private static let triedItems = 250
-
-    func isDryRun() throws(Problem) -> Bool { try self.flag("dryRun", default: false) }
 
     /// Says what a change of one instance would come to.
     func rehearse(_ change: Command.RehearseChange) async throws -> Response {

@@ -1,14 +1,47 @@
+import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
 /// Element instances.
 enum ElementInstanceRoutes {
-    static let routes = [
-        Route.search("/v2/element-instances/search", .elementInstance),
-        Route.row("/v2/element-instances/{elementInstanceKey}", .elementInstance),
-        Route(.PUT, "/v2/element-instances/{elementInstanceKey}/variables", setVariables),
-        Route(.POST, "/v2/element-instances/{elementInstanceKey}/incidents/search", searchIncidents),
-        Route(.POST, "/v2/element-instances/ad-hoc-activities/{adHocSubProcessInstanceKey}/activation", activateAdHoc),
+    static let adHocShape: Shape = [["elementId": .name, "variables?": .variables]]
+
+    static let routes: [Route] = [
+        Route.search("/v2/element-instances/search", .elementInstance, needs: .login, audit: .processInstance),
+        Route.row(
+            "/v2/element-instances/{elementInstanceKey}",
+            .elementInstance,
+            needs: .login,
+            audit: .processInstance
+        ),
+        Route(
+            .PUT,
+            "/v2/element-instances/{elementInstanceKey}/variables",
+            "Set variables of an element or process instance",
+            needs: .oneOf([.updateInstance]),
+            audit: .variable,
+            takes: Shape.operationReference.and(["variables": .variables, "local?": .boolean]),
+            handler: setVariables
+        ),
+        Route(
+            .POST,
+            "/v2/element-instances/{elementInstanceKey}/incidents/search",
+            "Search incidents inside an element instance",
+            needs: .login,
+            audit: .processInstance,
+            takes: .search(.of(.incident)),
+            gives: .page(.incident),
+            handler: searchIncidents
+        ),
+        Route(
+            .POST,
+            "/v2/element-instances/ad-hoc-activities/{adHocSubProcessInstanceKey}/activation",
+            "Activate elements of an ad-hoc sub-process",
+            needs: .oneOf([.updateInstance]),
+            audit: .processInstance,
+            takes: ["elements": adHocShape, "cancelRemainingInstances?": .boolean],
+            handler: activateAdHoc
+        ),
     ]
 
     private static let activationLimit = 1_000

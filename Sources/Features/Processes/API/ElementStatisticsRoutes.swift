@@ -1,13 +1,35 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
 /// How often each element was there: in one process instance, or in those of a definition.
 enum ElementStatisticsRoutes {
-    static let routes = [
-        Route(.GET, "/v2/process-instances/{processInstanceKey}/statistics/element-instances", ofInstance),
-        Route(.POST, "/v2/process-definitions/{processDefinitionKey}/statistics/element-instances", ofDefinition),
+    private static let countsShape: Shape = [
+        "items": [["elementId": .text, "active canceled incidents completed": .integer]]
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/v2/process-instances/{processInstanceKey}/statistics/element-instances",
+            "Count how often each element was reached in an instance",
+            needs: .login,
+            audit: .processInstance,
+            gives: countsShape,
+            handler: ofInstance
+        ),
+        Route(
+            .POST,
+            "/v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
+            "Count how often each element was reached in the instances that a filter names",
+            needs: .login,
+            audit: .resource.action("UNKNOWN").readOnly,
+            takes: .search(.of(.processInstance)),
+            gives: countsShape,
+            handler: ofDefinition
+        ),
     ]
 
     private struct Count {

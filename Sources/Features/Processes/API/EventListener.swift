@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import ProcessEngine

@@ -1,10 +1,21 @@
 import Gateway
+import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
 /// Server-sent events that say which instances have changed (docs/reference/events.md).
 enum EventRoutes {
-    static let routes = [Route(.GET, "/thalweg/v1/events", stream).needing(.login)]
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/events",
+            "Follow which instances change",
+            needs: .login,
+            query: ["instance? process? kind? tenant?": .text],
+            answers: [.other("text/event-stream")],
+            handler: stream
+        )
+    ]
 
     /// Who cannot be told of every instance anyway is told less often.
     private static let beatsInFlood = 3
@@ -13,12 +24,15 @@ enum EventRoutes {
 
     @Sendable
     private static func stream(_ call: Call) async throws -> Response {
-        guard let changes = call.backend.console.changes else { throw Problem.unsupported("The event stream") }
+        guard let changes = call.services[(any ChangeGateway).self] else {
+            throw Problem.unsupported("The event stream")
+        }
         let filter = try Self.filter(call)
         let clusterID = await call.backend.status.clusterStatus().clusterID
         let lastID = call.request.header("Last-Event-ID")
         let resumed = lastID.flatMap { EventPosition($0, clusterID: clusterID) }
-        let seat = try call.backend.console.seats.take(for: call.access?.subject)
+        let beat = call.backend.shared { StreamBeat() }
+        let seat = try call.backend.streams.take(for: call.access?.subject)
         return .events { write in
             let position = resumed ?? EventPosition(clusterID: clusterID)
             var listener = EventListener(filter: filter, access: call.access, position: position)
@@ -27,14 +41,14 @@ enum EventRoutes {
             var writtenAt = ContinuousClock.now
             var beats = 0
             while !Task.isCancelled {
-                for _ in 0..<beats { await call.backend.console.beat.next() }
+                for _ in 0..<beats { await beat.next() }
                 var text = listener.hear(await changes.changes(after: listener.position.entries))
                 beats = listener.isFlooded ? Self.beatsInFlood : 1
                 if text.isEmpty, ContinuousClock.now - writtenAt >= Self.heartbeat {
                     text = listener.event("heartbeat")
                 }
                 if text.isEmpty { continue }
-                if let caller = call.caller, await call.backend.gate?.stillAdmits(caller) != true { break }
+                guard await call.isStillAdmitted() else { break }
                 write(text)
                 writtenAt = .now
             }
@@ -64,24 +78,5 @@ enum EventRoutes {
             tenants: try values("tenant"),
             kinds: kinds.isEmpty ? .all : ChangeKinds(kinds)
         )
-    }
-}
-
-extension Response {
-    /// A stream of server-sent events, which neither browsers nor proxies are to keep.
-    static func events(_ feed: @escaping @Sendable (_ write: @Sendable (String) -> Void) async -> Void) -> Response {
-        var response = Response(status: 200, contentType: "text/event-stream", fields: [("X-Accel-Buffering", "no")])
-        response.feed = feed
-        return response
-    }
-}
-
-extension Call {
-    /// All values of a query parameter, which may be repeated or have several with commas between them.
-    func queryValues(_ name: String) -> [String] {
-        self.request.target.query.split(separator: "&").filter { $0.hasPrefix(name + "=") }.flatMap { pair in
-            Self.unescaped(pair.dropFirst(name.count + 1).utf8).split(separator: ",", omittingEmptySubsequences: false)
-                .map(String.init)
-        }
     }
 }

@@ -1,10 +1,25 @@
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
 /// Expressions that are tried out.
 enum ExpressionRoutes {
-    static let routes = [Route(.POST, "/v2/expression/evaluation", evaluate)]
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/expression/evaluation",
+            "Try a FEEL expression",
+            needs: .oneOf([.evaluate]),
+            audit: .cluster.action("EVALUATE").readOnly,
+            takes: Shape.payload.and(["expression": .name, "scopeKey?": .key]),
+            gives: [
+                "expression": .text, "result": .anything, "warnings": [["message": .text]],
+                "referencedSecrets": [.anything],
+            ],
+            handler: evaluate
+        )
+    ]
 
     @Sendable
     private static func evaluate(_ call: Call) async throws -> Response {

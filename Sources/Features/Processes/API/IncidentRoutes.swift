@@ -1,12 +1,21 @@
+import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
 /// Incidents.
 enum IncidentRoutes {
-    static let routes = [
-        Route.search("/v2/incidents/search", .incident),
-        Route.row("/v2/incidents/{incidentKey}", .incident),
-        Route(.POST, "/v2/incidents/{incidentKey}/resolution", resolve),
+    static let routes: [Route] = [
+        Route.search("/v2/incidents/search", .incident, needs: .login, audit: .incident),
+        Route.row("/v2/incidents/{incidentKey}", .incident, needs: .login, audit: .incident),
+        Route(
+            .POST,
+            "/v2/incidents/{incidentKey}/resolution",
+            "Resolve an incident",
+            needs: .oneOf([.updateInstance]),
+            audit: .incident.action("RESOLVE"),
+            takes: Shape.operationReference,
+            handler: resolve
+        ),
     ]
 
     @Sendable

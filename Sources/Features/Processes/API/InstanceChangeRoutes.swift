@@ -1,3 +1,4 @@
+import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
@@ -7,17 +8,83 @@ enum InstanceChangeRoutes {
     private static let instructionLimit = 1_000
     private static let mappingLimit = 10_000
 
-    static let routes = [
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/modification", query: ["dryRun"], modify),
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/migration", query: ["dryRun"], migrate),
+    static let mappingsShape: Shape = [["sourceElementId targetElementId": .name]]
+    static let planShape: Shape = ["targetProcessDefinitionKey": .key, "mappingInstructions": mappingsShape]
+    private static let scopedVariablesShape: Shape = [["variables": .variables, "scopeId?": .text]]
+    private static let modificationShape: Shape = [
+        "activateInstructions?": [
+            ["elementId": .name, "variableInstructions?": scopedVariablesShape, "ancestorElementInstanceKey?": .key]
+        ],
+        "moveInstructions?": [
+            [
+                "sourceElementInstruction": [
+                    "sourceType?": .text, "sourceElementId?": .name, "sourceElementInstanceKey?": .key,
+                ],
+                "targetElementId": .name, "variableInstructions?": scopedVariablesShape,
+                "ancestorScopeInstruction?": [
+                    "ancestorScopeType": .words(["direct", "inferred", "sourceParent"]),
+                    "ancestorElementInstanceKey?": .key,
+                ],
+            ]
+        ],
+        "terminateInstructions?": [["elementInstanceKey?": .key, "elementId?": .name]],
+    ]
+    /// With `?dryRun=true`.
+    private static let forecast = Route.Success.json([
+        "dryRun endsProcessInstance": .boolean, "activated terminated": [.text], "migrated": mappingsShape,
+        "incidents": [["elementId errorMessage": .text]],
+    ])
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/modification",
+            "Activate, move and terminate elements of an instance",
+            needs: .oneOf([.modifyInstance]),
+            audit: .processInstance.action("MODIFY"),
+            takes: modificationShape.and(.operationReference),
+            flags: ["dryRun"],
+            answers: [.done, forecast],
+            handler: modify
+        ),
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/migration",
+            "Move an instance to another definition",
+            needs: .oneOf([.updateInstance]),
+            audit: .processInstance.action("MIGRATE"),
+            takes: planShape.and(.operationReference),
+            flags: ["dryRun"],
+            answers: [.done, forecast],
+            handler: migrate
+        ),
         Route(
             .POST,
             "/v2/process-instances/{processInstanceKey}/suspension",
-            query: SuspensionOptions.parameters,
-            suspend
+            "Suspend an instance",
+            needs: .oneOf([.suspendInstance]),
+            audit: .processInstance.action("SUSPEND"),
+            takes: Shape.operationReference,
+            flags: SuspensionOptions.parameters,
+            handler: suspend
         ),
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/business-id-assignment", assignBusinessID),
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/resumption") {
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/business-id-assignment",
+            "Give an instance a business id",
+            needs: .oneOf([.updateInstance]),
+            audit: .processInstance,
+            takes: ["businessId": .name],
+            handler: assignBusinessID
+        ),
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/resumption",
+            "Resume an instance",
+            needs: .oneOf([.suspendInstance]),
+            audit: .processInstance.action("RESUME"),
+            takes: Shape.operationReference
+        ) {
             try await perform($0) { .resumeInstance($0) }
         },
     ]

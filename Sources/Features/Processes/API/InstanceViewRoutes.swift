@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -8,12 +9,35 @@ enum InstanceViewRoutes {
     /// Calls inside each other that are followed; the engine allows no more.
     private static let callLimit = 1_001
 
-    static let routes = [
-        Route(.GET, "/v2/process-instances/{processInstanceKey}/sequence-flows", sequenceFlows),
-        Route(.GET, "/v2/process-instances/{processInstanceKey}/call-hierarchy", callHierarchy),
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/v2/process-instances/{processInstanceKey}/sequence-flows",
+            "List the flows that an instance has taken",
+            needs: .login,
+            audit: .processInstance,
+            gives: [
+                "items": [
+                    [
+                        "sequenceFlowId elementId processDefinitionId tenantId": .text,
+                        "processInstanceKey rootProcessInstanceKey processDefinitionKey": .key,
+                    ]
+                ]
+            ],
+            handler: sequenceFlows
+        ),
+        Route(
+            .GET,
+            "/v2/process-instances/{processInstanceKey}/call-hierarchy",
+            "List the callers of an instance, the root first and itself last",
+            needs: .login,
+            audit: .processInstance,
+            gives: [["processInstanceKey processDefinitionKey": .key, "processDefinitionName": .text]],
+            handler: callHierarchy
+        ),
         // What Camunda 8 calls wait states says nothing of times.
-        Route.search("/thalweg/v1/timers/search", .timer),
-        Route.search("/thalweg/v1/condition-subscriptions/search", .conditionSubscription),
+        Route.search("/thalweg/v1/timers/search", .timer, needs: .login),
+        Route.search("/thalweg/v1/condition-subscriptions/search", .conditionSubscription, needs: .login),
     ]
 
     /// Each flow once, in the order in which they were taken first. Those of before a migration are left out: they
@@ -24,8 +48,9 @@ enum InstanceViewRoutes {
         let instance = try await call.existingRow(.processInstance, key)
         func value(_ name: String) -> ViewValue { instance.values[View.processInstance.position(name)] }
         var ids: [String] = []
+        // Whoever may read an instance may read the ids of its model's flows.
         if case .integer(let definition) = value("processDefinitionKey"),
-            let layout = try await call.queries({
+            let layout = try await call.seeingAll.queries({
                 try await $0.row(.processLayout, key: Key(rawValue: definition), beside: key, consistency: $1)
             }),
             case .text(let text) = layout.values[View.processLayout.position("flowIds")]

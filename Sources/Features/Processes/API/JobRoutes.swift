@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
@@ -7,13 +8,85 @@ import ProcessEngine
 
 /// Jobs and what workers do with them.
 enum JobRoutes {
-    static let routes = [
-        Route(.POST, "/v2/jobs/activation", activate),
-        Route.search("/v2/jobs/search", .job),
-        Route(.PATCH, "/v2/jobs/{jobKey}", update),
-        Route(.POST, "/v2/jobs/{jobKey}/completion", complete),
-        Route(.POST, "/v2/jobs/{jobKey}/failure", fail),
-        Route(.POST, "/v2/jobs/{jobKey}/error", throwError),
+    private static let jobShape: Shape = [
+        "jobKey processInstanceKey rootProcessInstanceKey processDefinitionKey elementInstanceKey": .key,
+        "type kind listenerEventType processDefinitionId elementId worker tenantId physicalTenantId": .text,
+        "processDefinitionVersion retries deadline priority": .integer, "customHeaders variables": .variables,
+        "tags": [.text], "businessId jobLeaseToken": .text.orNull,
+        "userTask": .anyOf([
+            [
+                "userTaskKey": .key, "action": .text, "assignee": .text.orNull, "priority": .integer, "formKey": .null,
+                "candidateUsers candidateGroups changedAttributes": [.text], "dueDate followUpDate": .date.orNull,
+            ], .null,
+        ]),
+    ]
+    private static let resultShape: Shape = [
+        "type?": .words(["userTask", "adHocSubProcess"]), "deniedReason?": .text,
+        "denied? isCompletionConditionFulfilled? isCancelRemainingInstances?": .boolean,
+        "corrections?": UserTaskRoutes.changeShape.and(["assignee?": .text]).open,
+        "activateElements?": ElementInstanceRoutes.adHocShape,
+    ]
+    private static let leaseShape: Shape = ["variables?": .variables, "jobLeaseToken?": .name]
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/jobs/activation",
+            "Take jobs of a type; waits for some unless requestTimeout is negative",
+            needs: .oneOf([.work, .updateInstance]),
+            audit: .job.folded,
+            takes: [
+                "type": .name, "worker?": .text, "timeout": .integer(from: 1),
+                "maxJobsToActivate": .integer(in: 1...Int64(Int32.max)), "fetchVariable?": [.text],
+                "requestTimeout?": .integer, "tenantIds?": [.tenant],
+                "tenantFilter?": .words(["PROVIDED", "ASSIGNED"]),
+                "withLease?": .boolean,
+            ],
+            gives: ["jobs": [.named("ActivatedJob", jobShape)]],
+            handler: activate
+        ),
+        Route.search("/v2/jobs/search", .job, needs: .login, audit: .job),
+        Route(
+            .PATCH,
+            "/v2/jobs/{jobKey}",
+            "Change the retries, timeout or priority of a job",
+            needs: .oneOf([.work, .updateInstance]),
+            audit: .job.folded,
+            takes: Shape.operationReference.and([
+                "changeset": ["retries? priority?": .int32, "timeout?": .integer(from: 0)], "jobLeaseToken?": .name,
+            ]),
+            handler: update
+        ),
+        Route(
+            .POST,
+            "/v2/jobs/{jobKey}/completion",
+            "Complete a job",
+            needs: .oneOf([.work, .updateInstance]),
+            audit: .job.action("COMPLETE").folded,
+            takes: leaseShape.and(["result?": resultShape.open]),
+            handler: complete
+        ),
+        Route(
+            .POST,
+            "/v2/jobs/{jobKey}/failure",
+            "Say that a job has failed; without retries that is an incident",
+            needs: .oneOf([.work, .updateInstance]),
+            audit: .job.folded,
+            takes: leaseShape.and([
+                "retries?": .integer(in: 0...Int64(Int32.max)), "errorMessage?": .text,
+                "retryBackOff?": .integer(from: 0),
+            ]),
+            handler: fail
+        ),
+        Route(
+            .POST,
+            "/v2/jobs/{jobKey}/error",
+            "Throw a BPMN error from a job",
+            needs: .oneOf([.work, .updateInstance]),
+            audit: .job.folded,
+            takes: leaseShape.and(["errorCode": .name, "errorMessage?": .text]),
+            handler: throwError
+        ),
     ]
 
     // MARK: Activation

@@ -1,14 +1,35 @@
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
 /// Messages.
 enum MessageRoutes {
-    static let routes = [
-        Route(.POST, "/v2/messages/publication", publish),
-        Route(.POST, "/v2/messages/correlation", correlate),
-        Route.search("/v2/message-subscriptions/search", .messageSubscription),
-        Route.search("/v2/correlated-message-subscriptions/search", .correlatedSubscription),
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/messages/publication",
+            "Publish a message, which may wait for an instance",
+            needs: .oneOf([.publish]),
+            audit: .processInstance.action("CREATE"),
+            takes: Shape.payload.and([
+                "name": .name, "correlationKey? messageId?": .text, "timeToLive?": .integer(from: 0),
+            ]),
+            gives: ["tenantId": .text, "messageKey": .key],
+            handler: publish
+        ),
+        Route(
+            .POST,
+            "/v2/messages/correlation",
+            "Hand a message to an instance that waits for it now",
+            needs: .oneOf([.publish, .updateInstance]),
+            audit: .processInstance.action("CREATE"),
+            takes: Shape.payload.and(["name": .name, "correlationKey?": .text]),
+            gives: ["tenantId": .text, "messageKey processInstanceKey": .key],
+            handler: correlate
+        ),
+        Route.search("/v2/message-subscriptions/search", .messageSubscription, needs: .login),
+        Route.search("/v2/correlated-message-subscriptions/search", .correlatedSubscription, needs: .login),
     ]
 
     @Sendable
@@ -44,6 +65,7 @@ enum MessageRoutes {
         guard let correlation = answer.correlation else {
             throw Call.unexpectedAnswer(Command.CorrelateMessage.name)
         }
+        call.note?.set(created: correlation.processInstanceKey, tenantID: correlation.tenantID)
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("tenantId", correlation.tenantID)

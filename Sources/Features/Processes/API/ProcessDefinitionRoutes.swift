@@ -1,20 +1,44 @@
 import Gateway
+import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
 /// Process definitions.
 enum ProcessDefinitionRoutes {
-    static let routes = [
-        Route.search("/v2/process-definitions/search", .processDefinition),
-        Route.row("/v2/process-definitions/{processDefinitionKey}", .processDefinition),
-        Route(.GET, "/v2/process-definitions/{processDefinitionKey}/xml", xml),
-        Route(.GET, "/v2/process-definitions/{processDefinitionKey}/form", form),
+    static let routes: [Route] = [
+        Route.search("/v2/process-definitions/search", .processDefinition, needs: .login, audit: .resource),
+        Route.row(
+            "/v2/process-definitions/{processDefinitionKey}",
+            .processDefinition,
+            needs: .login,
+            audit: .resource
+        ),
+        Route(
+            .GET,
+            "/v2/process-definitions/{processDefinitionKey}/xml",
+            "Get the model of a process definition",
+            needs: .login,
+            audit: .resource,
+            answers: [.other("text/xml"), .done],
+            handler: xml
+        ),
+        Route(
+            .GET,
+            "/v2/process-definitions/{processDefinitionKey}/form",
+            "Get the start form: there is none, because forms cannot be deployed",
+            needs: .login,
+            audit: .resource,
+            handler: form
+        ),
     ]
 
     @Sendable
     private static func xml(_ call: Call) async throws -> Response {
         let key = try call.key("processDefinitionKey")
-        guard let xml = try await call.queries({ try await $0.definitionXML(key, consistency: $1) }) else {
+        let found = try await call.read(ifVisible: .processDefinition, key) {
+            try await $0.definitionXML(key, consistency: $1)
+        }
+        guard let xml = found else {
             throw Problem.notFound("Expected a process definition with key '\(key)', but found none")
         }
         let response: Response = xml.isEmpty ? .done() : .bytes(xml, contentType: "text/xml")

@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -12,12 +13,54 @@ enum ProcessInstanceRoutes {
     ]
     private static let instructionLimit = 100
 
-    static let routes = [
-        Route(.POST, "/v2/process-instances", create),
-        Route.search("/v2/process-instances/search", .processInstance),
-        Route.row("/v2/process-instances/{processInstanceKey}", .processInstance),
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/cancellation", cancel),
-        Route(.POST, "/v2/process-instances/{processInstanceKey}/incidents/search", searchIncidents),
+    private static let creationShape: Shape = [
+        "processDefinitionId? businessId?": .name, "processDefinitionVersion?": .integer(in: -1...Int64(Int32.max)),
+        "processDefinitionKey?": .key, "variables?": .variables, "tenantId?": .tenant,
+        "startInstructions?": [["elementId": .name]],
+        "runtimeInstructions?": [["type?": .words(["TERMINATE_PROCESS_INSTANCE"]), "afterElementId": .name]],
+        "awaitCompletion?": .boolean, "fetchVariables?": [.text], "requestTimeout?": .integer(from: 0), "tags?": [.tag],
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/process-instances",
+            "Start an instance, by either the id or the key of its definition",
+            needs: .oneOf([.createInstance]),
+            audit: .processInstance.action("CREATE"),
+            takes: creationShape.and(.operationReference),
+            gives: [
+                "processDefinitionId tenantId": .text, "processDefinitionVersion": .integer, "variables": .variables,
+                "processDefinitionKey processInstanceKey": .key, "tags": [.text], "businessId": .text.orNull,
+            ],
+            handler: create
+        ),
+        Route.search("/v2/process-instances/search", .processInstance, needs: .login, audit: .processInstance),
+        Route.row(
+            "/v2/process-instances/{processInstanceKey}",
+            .processInstance,
+            needs: .login,
+            audit: .processInstance
+        ),
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/cancellation",
+            "Cancel an instance",
+            needs: .oneOf([.cancelInstance]),
+            audit: .processInstance.action("CANCEL"),
+            takes: Shape.operationReference,
+            handler: cancel
+        ),
+        Route(
+            .POST,
+            "/v2/process-instances/{processInstanceKey}/incidents/search",
+            "Search incidents of an instance and of what it called",
+            needs: .login,
+            audit: .processInstance,
+            takes: .search(.of(.incident)),
+            gives: .page(.incident),
+            handler: searchIncidents
+        ),
     ]
 
     // MARK: Creation
@@ -44,13 +87,13 @@ enum ProcessInstanceRoutes {
         let requestTimeout = try body.integer("requestTimeout", in: 0...Int64.max) ?? 0
         let isAwaited = try body.bool("awaitCompletion") ?? false
         try await call.checkQuota(of: command.tenantID, startsInstance: true)
-        guard isAwaited else { return try Self.response(await call.submit(.createInstance(command))) }
+        guard isAwaited else { return try Self.response(await call.submit(.createInstance(command)), to: call) }
         command.awaitedResult = AwaitedResult(fetchVariables: fetchVariables)
         var options = try call.options()
         if requestTimeout > 0 { options.timeout = min(.milliseconds(requestTimeout), call.limits.longestWait) }
         let answer = try await call.submitWaiting(.createInstance(command), options: options)
         // The result is its creator's, who needs no right to read instances for it.
-        return try Self.response(await call.seeingAll.awaited(command, answer))
+        return try Self.response(await call.seeingAll.awaited(command, answer), to: call)
     }
 
     private static func lastElementIDs(_ body: RequestObject) throws -> [String] {
@@ -85,10 +128,11 @@ enum ProcessInstanceRoutes {
         return .processID(try body.requiredString("processDefinitionId"), version: version == -1 ? nil : version)
     }
 
-    private static func response(_ answer: Answer) throws(Problem) -> Response {
+    private static func response(_ answer: Answer, to call: Call) throws(Problem) -> Response {
         guard let instance = answer.createdInstance else {
             throw Call.unexpectedAnswer(Command.CreateInstance.name)
         }
+        call.note?.set(created: instance.processInstanceKey, tenantID: instance.tenantID)
         var writer = JSONWriter(capacity: 512)
         writer.beginObject()
         writer.member("processDefinitionId", instance.processID)

@@ -1,22 +1,51 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
 /// What was deployed.
 enum ResourceRoutes {
-    static let routes = [
-        Route.search("/v2/resources/search", .file),
-        Route.row("/v2/resources/{resourceKey}", .file),
-        Route(.GET, "/v2/resources/{resourceKey}/content", script),
-        Route(.GET, "/v2/resources/{resourceKey}/content/binary") { call in
+    static let routes: [Route] = [
+        Route.search("/v2/resources/search", .file, needs: .login, audit: .resource),
+        Route.row("/v2/resources/{resourceKey}", .file, needs: .login, audit: .resource),
+        Route(
+            .GET,
+            "/v2/resources/{resourceKey}/content",
+            "Get a deployed RPA script",
+            needs: .login,
+            audit: .resource,
+            gives: .anything,
+            handler: script
+        ),
+        Route(
+            .GET,
+            "/v2/resources/{resourceKey}/content/binary",
+            "Get a deployed file",
+            needs: .login,
+            audit: .resource,
+            answers: [.other("application/octet-stream")]
+        ) { call in
             try Response.bytes(try await file(call).content, contentType: "application/octet-stream").answering(call)
         },
-        Route(.POST, "/v2/resources/{resourceKey}/deletion", delete),
+        Route(
+            .POST,
+            "/v2/resources/{resourceKey}/deletion",
+            "Delete a file, or a process definition that has no running instances",
+            needs: .oneOf([.deleteProcess, .deleteResource]),
+            audit: .resource.action("DELETE"),
+            takes: Shape.operationReference.and(["deleteHistory?": .boolean]),
+            gives: ["resourceKey": .key, "batchOperation": BatchRoutes.createdShape.orNull],
+            handler: delete
+        ),
     ]
 
     private static func file(_ call: Call) async throws -> DeploymentResource {
-        let row = try await call.existingRow(.fileContent, try call.key("resourceKey"))
+        let key = try call.key("resourceKey")
+        let found = try await call.read(ifVisible: .file, key) {
+            try await $0.row(.fileContent, key: key, consistency: $1)
+        }
+        guard let row = found else { throw Problem.noRow(.fileContent, key) }
         guard case .text(let name) = row.values[View.fileContent.position("resourceName")],
             case .text(let hex) = row.values[View.fileContent.position("content")]
         else { throw Problem.notFound("Expected a resource with content, but found none") }

@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -7,16 +8,43 @@ import ProcessEngine
 enum SettingRoutes {
     private typealias Action = Command.ChangeSetting.Action
 
-    static let routes =
-        variableRoutes("/v2/cluster-variables/global")
-        + variableRoutes("/v2/cluster-variables/tenants/{tenantId}") + otherRoutes
+    private static let nameShape = Shape.matching("^[a-zA-Z0-9_~@.+-]{1,256}$")
+    private static let listenerShape: Shape = [
+        "type": .name, "eventTypes": [.words(GlobalListenerRecord.eventNames)],
+        "retries?": .integer(in: 1...Int64(Int32.max)), "afterNonGlobal?": .boolean, "priority?": .integer(in: 0...100),
+    ]
 
-    private static func variableRoutes(_ path: String) -> [Route] {
-        [
-            Route(.POST, path) { try await putVariable(.create, $0) },
-            Route(.GET, path + "/{name}") { try await variable($0) },
-            Route(.PUT, path + "/{name}") { try await putVariable(.update, $0) },
-            Route(.DELETE, path + "/{name}") { call in
+    static let routes: [Route] =
+        variableRoutes("/v2/cluster-variables/global", of: "the cluster")
+        + variableRoutes("/v2/cluster-variables/tenants/{tenantId}", of: "a tenant") + otherRoutes
+
+    private static func variableRoutes(_ path: String, of owner: String) -> [Route] {
+        let (content, item): (Shape, Shape) = (["value": .anything, "metadata?": .variables], .item(.clusterVariable))
+        let (creation, one) = (content.and(["name": nameShape, "kind?": .words(["JSON"])]), path + "/{name}")
+        func need(_ verb: String) -> RouteNeed { .oneOf([.clusterVariable(verb)]) }
+        return [
+            Route(
+                .POST,
+                path,
+                "Create a variable of \(owner)",
+                needs: need("CREATE"),
+                audit: .variable.action("CREATE"),
+                takes: creation,
+                gives: item
+            ) { try await putVariable(.create, $0) },
+            Route(.GET, one, "Get a variable of \(owner)", needs: need("READ"), audit: .variable, gives: item) {
+                try await variable($0)
+            },
+            Route(
+                .PUT,
+                one,
+                "Change a variable of \(owner)",
+                needs: need("UPDATE"),
+                audit: .variable,
+                takes: content,
+                gives: item
+            ) { try await putVariable(.update, $0) },
+            Route(.DELETE, one, "Delete a variable of \(owner)", needs: need("DELETE"), audit: .variable) { call in
                 let variable = ClusterVariableRecord(name: try nameInPath(call), tenantID: try tenantID(call))
                 return try await call.perform(.changeSetting(.delete, .variable(variable)))
             },
@@ -24,20 +52,69 @@ enum SettingRoutes {
     }
 
     private static let otherRoutes: [Route] = [
-        Route.search("/v2/cluster-variables/search", .clusterVariable, query: ["truncateValues"]),
-        Route(.POST, "/v2/global-task-listeners") { try await putListener(.create, $0) },
-        Route.search("/v2/global-task-listeners/search", .globalListener),
-        Route(.GET, "/v2/global-task-listeners/{id}") { call in
+        Route.search(
+            "/v2/cluster-variables/search",
+            .clusterVariable,
+            needs: .login,
+            audit: .variable,
+            flags: ["truncateValues"]
+        ),
+        Route(
+            .POST,
+            "/v2/global-task-listeners",
+            "Create a listener for all user tasks",
+            needs: .oneOf([.globalListener("CREATE")]),
+            audit: .cluster.action("CREATE"),
+            takes: listenerShape.and(["id": nameShape]),
+            gives: .item(.globalListener),
+            status: 201
+        ) { try await putListener(.create, $0) },
+        Route.search("/v2/global-task-listeners/search", .globalListener, needs: .login),
+        Route(
+            .GET,
+            "/v2/global-task-listeners/{id}",
+            "Get a global task listener",
+            needs: .oneOf([.globalListener("READ")]),
+            gives: .item(.globalListener)
+        ) { call in
             let id = try nameInPath(call)
-            return try await item(of: .globalListener, id, [equal("id", id, in: .globalListener)], call)
+            return try await call.item(
+                of: .globalListener,
+                named: id,
+                where: [View.globalListener.equals("id", .text(id))]
+            )
         },
-        Route(.PUT, "/v2/global-task-listeners/{id}") { try await putListener(.update, $0) },
-        Route(.DELETE, "/v2/global-task-listeners/{id}") { call in
+        Route(
+            .PUT,
+            "/v2/global-task-listeners/{id}",
+            "Change a global task listener",
+            needs: .oneOf([.globalListener("UPDATE")]),
+            takes: listenerShape,
+            gives: .item(.globalListener)
+        ) { try await putListener(.update, $0) },
+        Route(
+            .DELETE,
+            "/v2/global-task-listeners/{id}",
+            "Delete a global task listener",
+            needs: .oneOf([.globalListener("DELETE")])
+        ) { call in
             let listener = GlobalListenerRecord(listenerID: try nameInPath(call))
             return try await call.perform(.changeSetting(.delete, .listener(listener)))
         },
-        Route(.GET, "/thalweg/v1/engine-options") { try await options($0) },
-        Route(.PUT, "/thalweg/v1/engine-options") { call in
+        Route(
+            .GET,
+            "/thalweg/v1/engine-options",
+            "Get the engine's options",
+            needs: .cluster(.readSystem),
+            gives: ["uniqueBusinessIds": .boolean]
+        ) { try await options($0) },
+        Route(
+            .PUT,
+            "/thalweg/v1/engine-options",
+            "Set the engine's options",
+            needs: .cluster(.updateSystem),
+            takes: ["uniqueBusinessIds?": .boolean]
+        ) { call in
             let body = try call.object(allowed: ["uniqueBusinessIds"])
             let options = EngineOptionsRecord(hasUniqueBusinessIDs: try body.bool("uniqueBusinessIds") ?? false)
             return try await call.perform(.changeSetting(.update, .options(options)))
@@ -56,8 +133,9 @@ enum SettingRoutes {
 
     private static func variable(_ call: Call) async throws -> Response {
         let (name, view) = (try nameInPath(call), View.clusterVariable)
-        let scope = try tenantID(call).map { equal("tenantId", $0, in: view) } ?? equal("scope", "GLOBAL", in: view)
-        return try await item(of: view, name, [equal("name", name, in: view), scope], call)
+        let scope =
+            try tenantID(call).map { view.equals("tenantId", .text($0)) } ?? view.equals("scope", .text("GLOBAL"))
+        return try await call.item(of: view, named: name, where: [view.equals("name", .text(name)), scope])
     }
 
     private static func putVariable(_ action: Action, _ call: Call) async throws -> Response {
@@ -160,18 +238,4 @@ enum SettingRoutes {
         return name
     }
 
-    static func equal(_ field: String, _ text: String, in view: View) -> SearchFilter {
-        .compare(field: view.position(field), .equal, values: [.text(text)])
-    }
-
-    /// Answers the one row that passes the filters; 404 if there is none.
-    static func item(of view: View, _ name: String, _ filters: [SearchFilter], _ call: Call) async throws
-        -> Response
-    {
-        let request = SearchRequest(view: view, filter: .all(filters), limit: 1)
-        guard let row = try await call.page(request).rows.first else {
-            throw Problem.notFound("Expected a \(view.noun) \(Problem.quoted(name)), but found none")
-        }
-        return try Response.item(row, view).answering(call)
-    }
 }

@@ -1,12 +1,22 @@
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
 
 /// Signals, and who waits for them.
 enum SignalRoutes {
-    static let routes = [
-        Route(.POST, "/v2/signals/broadcast", broadcast),
-        Route.search("/v2/signal-subscriptions/search", .signalSubscription),
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/signals/broadcast",
+            "Broadcast a signal",
+            needs: .oneOf([.createInstance]),
+            audit: .processInstance.action("CREATE"),
+            takes: Shape.payload.and(["signalName": .name]),
+            gives: ["tenantId": .text, "signalKey": .key],
+            handler: broadcast
+        ),
+        Route.search("/v2/signal-subscriptions/search", .signalSubscription, needs: .login),
     ]
 
     @Sendable

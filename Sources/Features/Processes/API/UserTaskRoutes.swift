@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
@@ -7,27 +8,84 @@ enum UserTaskRoutes {
     /// Scopes above a task that are looked at; models do not nest deeper.
     private static let scopeLimit = 200
 
-    static let routes = [
-        Route.search("/v2/user-tasks/search", .userTask),
-        Route.row("/v2/user-tasks/{userTaskKey}", .userTask),
-        Route(.PATCH, "/v2/user-tasks/{userTaskKey}", update),
-        Route(.POST, "/v2/user-tasks/{userTaskKey}/assignment", assign),
-        Route(.DELETE, "/v2/user-tasks/{userTaskKey}/assignee", unassign),
-        Route(.POST, "/v2/user-tasks/{userTaskKey}/completion", complete),
-        Route(.GET, "/v2/user-tasks/{userTaskKey}/form", form),
+    static let changeShape: Shape = [
+        "dueDate? followUpDate?": .anyOf([.date, .words([""])]), "candidateUsers? candidateGroups?": [.text],
+        "priority?": .integer(in: 0...100),
+    ]
+
+    static let routes: [Route] = [
+        Route.search("/v2/user-tasks/search", .userTask, needs: .login, audit: .userTask),
+        Route.row("/v2/user-tasks/{userTaskKey}", .userTask, needs: .login, audit: .userTask),
+        Route(
+            .PATCH,
+            "/v2/user-tasks/{userTaskKey}",
+            "Change a user task",
+            needs: onTask("UPDATE"),
+            audit: .userTask,
+            takes: ["changeset?": changeShape.open, "action?": .text],
+            handler: update
+        ),
+        Route(
+            .POST,
+            "/v2/user-tasks/{userTaskKey}/assignment",
+            "Assign a user task",
+            needs: onTask("CLAIM"),
+            audit: .userTask.action("ASSIGN"),
+            takes: ["assignee": .name, "allowOverride?": .boolean, "action?": .text],
+            handler: assign
+        ),
+        Route(
+            .DELETE,
+            "/v2/user-tasks/{userTaskKey}/assignee",
+            "Unassign a user task",
+            needs: onTask("UPDATE"),
+            audit: .userTask.action("UNASSIGN"),
+            handler: unassign
+        ),
+        Route(
+            .POST,
+            "/v2/user-tasks/{userTaskKey}/completion",
+            "Complete a user task",
+            needs: onTask("COMPLETE"),
+            audit: .userTask.action("COMPLETE"),
+            takes: ["variables?": .variables, "action?": .text],
+            handler: complete
+        ),
+        Route(
+            .GET,
+            "/v2/user-tasks/{userTaskKey}/form",
+            "Get the form of a user task: there is none, because forms cannot be deployed",
+            needs: .login,
+            audit: .userTask,
+            handler: form
+        ),
         Route(
             .POST,
             "/v2/user-tasks/{userTaskKey}/variables/search",
-            query: ["truncateValues"],
-            searchVariables
+            "Search variables in all scopes around a user task",
+            needs: .login,
+            audit: .userTask,
+            takes: .search(.userTaskVariable),
+            flags: ["truncateValues"],
+            gives: .page(.variable),
+            handler: searchVariables
         ),
         Route(
             .POST,
             "/v2/user-tasks/{userTaskKey}/effective-variables/search",
-            query: ["truncateValues"],
-            searchEffectiveVariables
+            "Search the variables that a user task sees",
+            needs: .login,
+            audit: .userTask,
+            takes: .search(.userTaskVariable),
+            flags: ["truncateValues"],
+            gives: .page(.variable),
+            handler: searchEffectiveVariables
         ),
     ]
+
+    private static func onTask(_ action: String) -> RouteNeed {
+        .oneOf([action, "UPDATE"].flatMap { [Permission.process("\($0)_USER_TASK"), Permission.userTask($0)] })
+    }
 
     // MARK: Commands
 
@@ -151,4 +209,9 @@ extension RequestObject {
         }
         return text
     }
+}
+
+extension SearchSchema {
+    /// The variables that one user task sees.
+    static let userTaskVariable = SearchSchema(.variable, filters: ["name"])
 }

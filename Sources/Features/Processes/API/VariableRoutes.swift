@@ -1,10 +1,11 @@
+import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
 /// Variables.
 enum VariableRoutes {
-    static let routes = [
-        Route.search("/v2/variables/search", .variable, query: ["truncateValues"]),
-        Route.row("/v2/variables/{variableKey}", .variable),
+    static let routes: [Route] = [
+        Route.search("/v2/variables/search", .variable, needs: .login, audit: .variable, flags: ["truncateValues"]),
+        Route.row("/v2/variables/{variableKey}", .variable, needs: .login, audit: .variable),
     ]
 }

@@ -1,4 +1,5 @@
 import Gateway
+import HTTPAPI
 import JSON
 import NIOHTTP1
 import ProcessEngine
@@ -6,9 +7,39 @@ import ProcessEngine
 /// What element instances wait for: jobs, people, messages, signals, times and conditions. What a boundary event or an
 /// event sub-process waits for belongs to the element instance that it watches over.
 enum WaitStateRoutes {
-    static let routes = [
-        Route(.POST, "/v2/element-instances/wait-states/search", search),
-        Route(.GET, "/v2/process-instances/{processInstanceKey}/statistics/wait-states", statistics),
+    private static let typeShape = Shape.words(["JOB", "USER_TASK", "MESSAGE", "SIGNAL", "TIMER", "CONDITION"])
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/element-instances/wait-states/search",
+            "Search what element instances wait for",
+            needs: .login,
+            audit: .processInstance,
+            takes: .search(
+                .waitState,
+                filter: Shape.filter(.waitState).and([
+                    "waitStateType?": .anyOf([
+                        typeShape, ["$eq? $neq?": typeShape, "$in? $notIn?": [typeShape], "$exists?": .boolean],
+                    ])
+                ])
+            ),
+            gives: .page(of: [
+                "rootProcessInstanceKey processInstanceKey elementInstanceKey": .key,
+                "elementId elementType bpmnProcessId tenantId": .text,
+                "details": Shape([("waitStateType", typeShape)]).open,
+            ]),
+            handler: search
+        ),
+        Route(
+            .GET,
+            "/v2/process-instances/{processInstanceKey}/statistics/wait-states",
+            "Count the elements of an instance that wait",
+            needs: .login,
+            audit: .processInstance,
+            gives: ["items": [["elementId": .text, "waitingCount": .integer]]],
+            handler: statistics
+        ),
     ]
 
     /// Element instances whose wait states are looked for together.
@@ -173,4 +204,25 @@ enum WaitStateRoutes {
         writer.endObject()
         writer.endObject()
     }
+}
+
+extension SearchSchema {
+    /// Element instances that wait for something, whose type has another name there.
+    static let waitState: SearchSchema = {
+        let names = [
+            ("elementInstanceKey", "elementInstanceKey"), ("processInstanceKey", "processInstanceKey"),
+            ("rootProcessInstanceKey", "rootProcessInstanceKey"), ("elementId", "elementId"), ("elementType", "type"),
+        ]
+        let view = View.elementInstance
+        let fields = names.map { (name: $0.0, position: view.position($0.1)) }
+        var filters: [(name: String, rule: Rule)] = []
+        for (name, position) in fields {
+            let words = view.fields[position].documentedWords
+            filters.append((name, words.map { .words(position, $0) } ?? .field(position)))
+        }
+        filters.append(("waitStateType", .ofRoute))
+        var sorts: [(name: String, field: Int?)] = []
+        for (name, position) in fields.dropLast() { sorts.append((name, position)) }
+        return SearchSchema(view: view, filters: filters, sorts: sorts)
+    }()
 }

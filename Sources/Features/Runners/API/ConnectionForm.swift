@@ -1,3 +1,4 @@
+import HTTPAPI
 import JSON
 
 /// What a client says of a connection, checked. No message quotes a value.

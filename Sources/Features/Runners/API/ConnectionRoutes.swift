@@ -1,4 +1,6 @@
 import Authentication
+import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
@@ -9,30 +11,42 @@ import Runners
 enum ConnectionRoutes {
     private static let path = "/thalweg/v1/connections/{name}"
     private static let keeper = RouteNeed.oneOf([.updateSystem])
-    private static let tenantQuery: Shape = ["tenantId?": .tenant]
 
-    static let routes = [
-        Route.search("/thalweg/v1/connections/search", .connection).needing(.login),
-        Route(.PUT, path, save).needing(keeper).described(
-            .init(
-                "Create a connection, or replace all of it",
-                takes: ["type": .words(ConnectionForm.types), "settings? secrets?": .variables, "processes?": [.text]],
-                query: tenantQuery
-            )
+    static let routes: [Route] = [
+        Route.search("/thalweg/v1/connections/search", .connection, needs: .login, audit: .resource),
+        Route(
+            .PUT,
+            path,
+            "Create a connection, or replace all of it",
+            needs: keeper,
+            audit: .resource,
+            takes: ["type": .words(ConnectionForm.types), "settings? secrets?": .variables, "processes?": [.text]],
+            query: .inTenant,
+            handler: save
         ),
-        Route(.DELETE, path) {
+        Route(.DELETE, path, "Remove a connection", needs: keeper, audit: .resource, query: .inTenant) {
             try await $0.perform(Command(RemoveConnection(name($0), tenantID: $0.queriedTenantID())))
-        }
-        .needing(keeper).described(.init("Remove a connection", query: tenantQuery)),
-        Route(.POST, path + "/test", body: .ignored, test).needing(keeper).described(
-            .init("Try a connection from this node", query: tenantQuery, gives: ["works": .boolean, "detail": .text])
+        },
+        Route(
+            .POST,
+            path + "/test",
+            "Try a connection from this node",
+            needs: keeper,
+            audit: .resource,
+            body: .ignored,
+            query: .inTenant,
+            gives: ["works": .boolean, "detail": .text],
+            handler: test
         ),
-        Route(.POST, "/thalweg/v1/jobs/{jobKey}/connection", reveal).needing(RunnerRoutes.holder).described(
-            .init(
-                "Get the connection that a job names, with its secrets",
-                takes: ["jobLeaseToken": .name],
-                gives: ["name type": .text, "settings secrets": .variables]
-            )
+        Route(
+            .POST,
+            "/thalweg/v1/jobs/{jobKey}/connection",
+            "Get the connection that a job names, with its secrets",
+            needs: RunnerRoutes.holder,
+            audit: .job.action("UNKNOWN"),
+            takes: ["jobLeaseToken": .name],
+            gives: ["name type": .text, "settings secrets": .variables],
+            handler: reveal
         ),
     ]
 
@@ -61,7 +75,10 @@ enum ConnectionRoutes {
             throw Problem.invalid("Expected ids of 1 to 256 bytes in 'processes', but got another")
         }
         if !form.secrets.isEmpty {
-            row.sealed = try box(call).seal(JSONValue.object(form.secrets).serialized(), context: context(of: row))
+            row.sealed = try call.secretBox().seal(
+                JSONValue.object(form.secrets).serialized(),
+                context: context(of: row)
+            )
         }
         // Sealed anew each time, so a repetition would not match its receipt; and it needs none.
         _ = try await call.submitFurther(Command(SaveConnection(row)))
@@ -73,7 +90,7 @@ enum ConnectionRoutes {
         let (name, tenantID) = (try name(call), try call.queriedTenantID())
         try call.authorize { try $0.require(tenant: tenantID) }
         let connection = try opened(try await stored(name, tenantID: tenantID, call), call)
-        guard let test = call.backend.configuration.runners.test else {
+        guard let test = call.services[RunnerServices.self]?.test else {
             throw Problem.unsupported("Testing a connection")
         }
         let (works, detail) = await test(connection.serialized())
@@ -95,7 +112,7 @@ enum ConnectionRoutes {
         }
         let connection = try opened(row, call)
         let user = Problem.shortened("\(claim.processID)/\(claim.elementID)", to: 256)
-        if !row.usedBy.contains(user) || (row.lastUsedAt ?? 0).later(by: useResolution) < Gatekeeper.now {
+        if !row.usedBy.contains(user) || (row.lastUsedAt ?? 0).later(by: useResolution) < SystemClock.now {
             _ = try await call.submitAsNode(NoteConnectionUse(row.key, by: user))
         }
         return .json(connection)
@@ -125,9 +142,9 @@ enum ConnectionRoutes {
     private static func opened(_ row: ConnectionRecord, _ call: Call) throws -> JSONValue {
         guard
             let secrets = row.sealed.isEmpty
-                ? Array("{}".utf8) : try box(call).open(row.sealed, context: context(of: row))
+                ? Array("{}".utf8) : try call.secretBox().open(row.sealed, context: context(of: row))
         else {
-            throw keyProblem("the key that '\(row.name)' was saved with, but this node has another")
+            throw Problem.secretsKey("the key that '\(row.name)' was saved with, but this node has another")
         }
         return JSONValue(members: [
             "name": .string(row.name), "type": .string(row.type), "settings": try JSONParser.parse(row.settings),
@@ -141,15 +158,4 @@ enum ConnectionRoutes {
             + row.settings
     }
 
-    static func box(_ call: Call) throws(Problem) -> SecretBox {
-        guard let box = call.backend.configuration.runners.secrets else {
-            throw keyProblem("a key for secrets, but this node has none")
-        }
-        return box
-    }
-
-    static func keyProblem(_ text: String) -> Problem {
-        let detail = "Expected \(text); start all nodes with the same --secrets-key-file"
-        return Problem(status: 409, title: "INVALID_STATE", detail: detail)
-    }
 }

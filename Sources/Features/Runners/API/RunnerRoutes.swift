@@ -1,5 +1,7 @@
 import Alarms
+import AlarmsFeature
 import Gateway
+import HTTPAPI
 import Health
 import JSON
 import NIOHTTP1
@@ -12,37 +14,46 @@ enum RunnerRoutes {
     /// Whoever may work on some jobs. The job's group checks this one, and its lease.
     static let holder = RouteNeed.oneOf([.work, .updateInstance])
 
-    static let routes = [
-        Route(.POST, "/thalweg/v1/jobs/{jobKey}/log", appendLog).needing(holder).described(
-            .init(
-                "Add to the log of a job",
-                takes: [
-                    "jobLeaseToken": .name,
-                    "entries": [["sequence": .integer(from: 1), "stream": .words(streams), "text": .text]],
-                ]
-            )
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/thalweg/v1/jobs/{jobKey}/log",
+            "Add to the log of a job",
+            needs: holder,
+            audit: .job.folded,
+            takes: [
+                "jobLeaseToken": .name,
+                "entries": [["sequence": .integer(from: 1), "stream": .words(streams), "text": .text]],
+            ],
+            handler: appendLog
         ),
-        Route.search("/thalweg/v1/job-logs/search", .jobLog).needing(.login),
-        Route(.POST, "/thalweg/v1/jobs/{jobKey}/lock", lock).needing(holder).described(
-            .init(
-                "Take or release a lock for a job",
-                takes: [
-                    "jobLeaseToken name": .name, "action?": .words(["acquire", "release"]), "holder?": .text,
-                    "permits?": .integer(in: 1...Int64(AcquireLock.permitLimit)), "timeToLive?": .integer(from: 1),
-                ],
-                gives: ["token": .integer.orNull, "jobAge": .integer]
-            )
+        Route.search("/thalweg/v1/job-logs/search", .jobLog, needs: .login),
+        Route(
+            .POST,
+            "/thalweg/v1/jobs/{jobKey}/lock",
+            "Take or release a lock for a job",
+            needs: holder,
+            audit: .job.folded,
+            takes: [
+                "jobLeaseToken name": .name, "action?": .words(["acquire", "release"]), "holder?": .text,
+                "permits?": .integer(in: 1...Int64(AcquireLock.permitLimit)), "timeToLive?": .integer(from: 1),
+            ],
+            gives: ["token": .integer.orNull, "jobAge": .integer],
+            handler: lock
         ),
-        Route.search("/thalweg/v1/locks/search", .lock).needing(.login),
-        Route(.POST, "/thalweg/v1/jobs/{jobKey}/alarm", alarm).needing(holder).described(
-            .init(
-                "Raise or clear an alarm for a job",
-                takes: [
-                    "jobLeaseToken name": .name, "action?": .words(["raise", "clear"]), "summary?": .text,
-                    "severity?": .words(Severity.allCases.map(\.name)),
-                ],
-                gives: ["id": .text]
-            )
+        Route.search("/thalweg/v1/locks/search", .lock, needs: .login),
+        Route(
+            .POST,
+            "/thalweg/v1/jobs/{jobKey}/alarm",
+            "Raise or clear an alarm for a job",
+            needs: holder,
+            audit: .job.folded,
+            takes: [
+                "jobLeaseToken name": .name, "action?": .words(["raise", "clear"]), "summary?": .text,
+                "severity?": .words(Severity.allCases.map(\.name)),
+            ],
+            gives: ["id": .text],
+            handler: alarm
         ),
     ]
 
@@ -66,7 +77,7 @@ enum RunnerRoutes {
                 text: try entry.string("text") ?? ""
             )
         }
-        let retention = call.backend.configuration.runners.logRetention.components.seconds * 1_000
+        let retention = (call.services[RunnerServices.self] ?? RunnerServices()).logRetention.components.seconds * 1_000
         return try await call.perform(Command(AppendJobLog(try call.lease(in: body), pieces, retention: retention)))
     }
 
@@ -171,10 +182,6 @@ enum RunnerRoutes {
     }
 }
 
-extension Response {
-    static func json(_ value: JSONValue) -> Response { .bytes(value.serialized(), contentType: "application/json") }
-}
-
 extension Call {
     fileprivate func lease(in body: RequestObject) throws(Problem) -> JobLeaseReference {
         JobLeaseReference(try self.key("jobKey"), token: try body.requiredString("jobLeaseToken"))
@@ -192,12 +199,6 @@ extension Call {
             throw Problem.invalid("Expected a job of type 'thalweg:\(kind)', but got \(Problem.quoted(claim.type))")
         }
         return claim
-    }
-
-    /// Sends a command that only nodes may send, once the caller's right is checked. The answer may be a rejection.
-    func submitAsNode(_ command: any CommandKind) async throws(Problem) -> Answer {
-        let options = RequestOptions(timeout: self.limits.commandTimeout)
-        return try Self.answer(await self.backend.commands.submit(Command(command), options: options))
     }
 
     /// Rows whatever the caller may read, and never stale ones: decisions rest on them.

@@ -1,5 +1,6 @@
 import Foundation
 import Gateway
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
@@ -10,41 +11,48 @@ import Runners
 enum WholeLogRoutes {
     private static let parts = "/thalweg/v1/job-logs/parts"
 
-    static let routes = [
-        Route(.POST, "/thalweg/v1/jobs/{jobKey}/whole-log", append).needing(RunnerRoutes.holder).described(
-            .init(
-                "Add compressed text to the whole log of a job",
-                takes: ["jobLeaseToken frames": .name, "offset length": .integer(in: positions)]
-            )
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/thalweg/v1/jobs/{jobKey}/whole-log",
+            "Add compressed text to the whole log of a job",
+            needs: RunnerRoutes.holder,
+            audit: .job.folded,
+            takes: ["jobLeaseToken frames": .name, "offset length": .integer(in: positions)],
+            handler: append
         ),
-        Route(.GET, parts, list).needing(.login).described(
-            .init(
-                "List the parts of whole logs that the nodes have",
-                query: ["key?": .key],
-                gives: [
-                    "items": [
-                        [
-                            "name processDefinitionId elementId tenantId": .text, "nodeId attempt offset": .integer,
-                            "jobKey processInstanceKey": .key,
-                        ]
-                    ],
-                    "page": ["totalItems": .integer], "silentNodes": [.integer],
-                ]
-            )
+        Route(
+            .GET,
+            parts,
+            "List the parts of whole logs that the nodes have",
+            needs: .login,
+            query: ["key?": .key],
+            gives: [
+                "items": [
+                    [
+                        "name processDefinitionId elementId tenantId": .text, "nodeId attempt offset": .integer,
+                        "jobKey processInstanceKey": .key,
+                    ]
+                ],
+                "page": ["totalItems": .integer], "silentNodes": [.integer],
+            ],
+            handler: list
         ),
-        Route(.GET, parts + "/{name}", read).needing(.oneOf([.readInstance])).described(
-            .init(
-                "Get the next MiB of a part of a whole log",
-                query: ["from?": .integer(in: positions)],
-                answers: [.other("application/zstd")]
-            )
+        Route(
+            .GET,
+            parts + "/{name}",
+            "Get the next MiB of a part of a whole log",
+            needs: .oneOf([.readInstance]),
+            query: ["from?": .integer(in: positions)],
+            answers: [.other("application/zstd")],
+            handler: read
         ),
     ]
 
     private static let positions: ClosedRange<Int64> = 0...(1 << 52)
 
     private static func gateway(_ call: Call) throws(Problem) -> any JobLogGateway {
-        guard let logs = call.backend.configuration.runners.wholeLogs else { throw .unsupported("Keeping whole logs") }
+        guard let logs = call.services[(any JobLogGateway).self] else { throw .unsupported("Keeping whole logs") }
         return logs
     }
 
@@ -107,7 +115,7 @@ enum WholeLogRoutes {
         let missing = Problem.notFound("Expected a part \(Problem.quoted(name)) of a log, but there is none")
         guard let node = UInt64(name.prefix { $0 != "-" }) else { throw missing }
         let logs = try gateway(call)
-        let found = try await NodeRoutes.asking(node) { try await logs.read(name, of: node, from: start) }
+        let found = try await Call.asking(node) { try await logs.read(name, of: node, from: start) }
         guard let found, mayRead(found.part, call) else { throw missing }
         return .bytes(found.bytes, contentType: "application/zstd")
     }

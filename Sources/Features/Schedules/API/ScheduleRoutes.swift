@@ -1,8 +1,9 @@
+import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
-import ProcessEngine
 import Schedules
+import StateMachine
 
 /// Schedules, their calendars and their runs. Definitions pass through as they are: the group reads and checks them.
 enum ScheduleRoutes {
@@ -10,19 +11,76 @@ enum ScheduleRoutes {
     private static let one = "\(root)/schedules/{name}"
     private static let calendar = "\(root)/calendars/{name}"
 
-    static let routes = reads + changes.map { $0.needing(.oneOf([.createInstance])) } + WebhookRoutes.routes
+    private static let savedShape: Shape = ["result": .words(["CREATED", "CHANGED", "UNCHANGED"])]
+    private static let scheduleShape: Shape = [
+        "description? processDefinitionId? cron? every? at? timeZone? calendar? startsAt? endsAt?": .name,
+        "processDefinitionVersion?": .integer(from: 1), "variables?": .variables,
+        "onHoliday?": .words(["skip", "next-workday", "previous-workday"]),
+        "skippedTime?": .words(["shift", "skip"]), "repeatedTime?": .words(["first", "both"]),
+        "misfire?": .words(["none", "last", "all"]), "jitter? lateAfter? catchUpWithin?": .name,
+        "catchUpLimit?": .integer(in: 1...600),
+        "overlap?": .words(["skip", "queue-one", "queue-all", "cancel-other", "allow"]),
+        "maxRunning? keepRuns?": .integer(in: 1...1_000), "maxQueued?": .integer(in: 0...1_000),
+        "webhook?": ["secret?": .name], "message?": ["name": .name], "file?": ["pattern? stableFor?": .name],
+        "after?": ["schedule": .name, "on?": [.words(["completed", "canceled", "failed"])]], "rememberFor?": .name,
+        "object?": ["collection": .name, "prefix?": .name, "on?": [.words(["created", "changed"])]],
+    ]
+    private static let holidayShape: Shape = [
+        "name? date? through? yearly?": .name, "easter?": .integer(in: -80...250),
+        "fromYear? untilYear?": .integer(in: 1...9_999), "observed?": .words(["nearest-weekday", "next-monday"]),
+    ]
+
+    static let routes: [Route] = reads + changes
 
     private static let reads: [Route] = [
-        Route.search("\(root)/schedules/search", .schedule).needing(.login),
-        Route.search("\(root)/schedule-runs/search", .scheduleRun).needing(.login),
-        Route.search("\(root)/calendars/search", .calendar).needing(.login),
-        Route(.GET, one) { try await item(.schedule, $0) }.needing(.oneOf([.readInstance])),
-        Route(.GET, calendar) { try await item(.calendar, $0) }.needing(.oneOf([.readInstance])),
-        Route(.POST, "\(root)/schedule-preview", preview).needing(.oneOf([.readInstance])),
+        Route.search("\(root)/schedules/search", .schedule, needs: .login, audit: .resource),
+        Route.search("\(root)/schedule-runs/search", .scheduleRun, needs: .login),
+        Route.search("\(root)/calendars/search", .calendar, needs: .login, audit: .resource),
+        Route(
+            .GET,
+            one,
+            "Get one schedule",
+            needs: .oneOf([.readInstance]),
+            audit: .resource,
+            query: .inTenant,
+            gives: .item(.schedule)
+        ) { try await item(.schedule, $0) },
+        Route(
+            .GET,
+            calendar,
+            "Get one calendar",
+            needs: .oneOf([.readInstance]),
+            audit: .resource,
+            query: .inTenant,
+            gives: .item(.calendar)
+        ) { try await item(.calendar, $0) },
+        Route(
+            .POST,
+            "\(root)/schedule-preview",
+            "List the next instants of a schedule or of a definition",
+            needs: .oneOf([.readInstance]),
+            audit: .cluster.action("CREATE").readOnly,
+            takes: [
+                "name? from?": .name, "definition?": scheduleShape,
+                "count?": .integer(in: 1...PreviewSchedule.countLimit),
+            ],
+            query: .inTenant,
+            gives: ["items": [["scheduledDate localDate": .date, "startDate": .date.orNull, "reason": .text.orNull]]],
+            handler: preview
+        ),
     ]
 
     private static let changes: [Route] = [
-        Route(.PUT, one) { call in
+        Route(
+            .PUT,
+            one,
+            "Create a schedule, or give it another definition",
+            needs: .oneOf([.createInstance]),
+            audit: .resource,
+            takes: scheduleShape,
+            query: .inTenant,
+            gives: savedShape.and(["scheduleKey": .key])
+        ) { call in
             let (definition, secret) = try WebhookRoutes.separatingSecret(of: call)
             return try await save(
                 SaveSchedule(try address(call), definition: definition, secret: secret),
@@ -30,22 +88,81 @@ enum ScheduleRoutes {
                 call
             )
         },
-        Route(.DELETE, one) { try await $0.perform(Command(DeleteSchedule(try address($0)))) },
-        Route(.PUT, calendar) { call in
+        Route(
+            .DELETE,
+            one,
+            "Delete a schedule and the rows of its runs",
+            needs: .oneOf([.createInstance]),
+            audit: .resource,
+            query: .inTenant
+        ) { try await $0.perform(Command(DeleteSchedule(try address($0)))) },
+        Route(
+            .PUT,
+            calendar,
+            "Create a calendar, or give it another definition",
+            needs: .oneOf([.createInstance]),
+            audit: .resource,
+            takes: ["description? ics?": .name, "workdays? extraWorkdays?": [.name], "holidays?": .list(holidayShape)],
+            query: .inTenant,
+            gives: savedShape.and(["calendarKey": .key])
+        ) { call in
             try await save(ChangeCalendar(try address(call), definition: try call.jsonBody()), "calendarKey", call)
         },
-        Route(.DELETE, calendar) { try await $0.perform(Command(ChangeCalendar(try address($0), definition: nil))) },
-        Route(.POST, "\(one)/pause") { call in
+        Route(
+            .DELETE,
+            calendar,
+            "Delete a calendar that no schedule follows",
+            needs: .oneOf([.createInstance]),
+            audit: .resource,
+            query: .inTenant
+        ) { try await $0.perform(Command(ChangeCalendar(try address($0), definition: nil))) },
+        Route(
+            .POST,
+            "\(one)/pause",
+            "Pause a schedule",
+            needs: .oneOf([.createInstance]),
+            audit: .resource,
+            takes: ["reason?": .text, "dropQueued?": .boolean],
+            query: .inTenant
+        ) { call in
             let body = try call.object(allowed: ["reason", "dropQueued"], isRequired: false)
             let (reason, drops) = (try body.string("reason"), try body.bool("dropQueued") ?? false)
             return try await call.perform(Command(PauseSchedule(try address(call), reason: reason, dropsQueued: drops)))
         },
-        Route(.POST, "\(one)/resumption") { call in
+        Route(
+            .POST,
+            "\(one)/resumption",
+            "Resume a schedule",
+            needs: .oneOf([.createInstance]),
+            audit: .resource.action("RESUME"),
+            takes: ["catchUp?": .boolean],
+            query: .inTenant
+        ) { call in
             let catchesUp = try call.object(allowed: ["catchUp"], isRequired: false).bool("catchUp") ?? false
             return try await call.perform(Command(PauseSchedule(resuming: try address(call), catchesUp: catchesUp)))
         },
-        Route(.POST, "\(one)/runs", run),
-        Route(.POST, "\(one)/backfill", backfill),
+        Route(
+            .POST,
+            "\(one)/runs",
+            "Start a run now",
+            needs: .oneOf([.createInstance]),
+            audit: .resource,
+            takes: ["variables?": .variables, "ignoreOverlap?": .boolean],
+            query: .inTenant,
+            gives: ["runKey processInstanceKey": .key],
+            handler: run
+        ),
+        Route(
+            .POST,
+            "\(one)/backfill",
+            "Queue the runs of a past span of time",
+            needs: .oneOf([.createInstance]),
+            audit: .resource,
+            takes: ["from until": .name],
+            query: .inTenant,
+            gives: ["queued alreadyRun": .integer],
+            handler: backfill
+        ),
     ]
 
     /// The name in the path, within the tenant of the query.
@@ -63,9 +180,9 @@ enum ScheduleRoutes {
     private static func item(_ view: View, _ call: Call) async throws -> Response {
         let wanted = try address(call)
         let filters = [("name", wanted.name), ("tenantId", wanted.tenantID)].map {
-            SettingRoutes.equal($0, $1, in: view)
+            view.equals($0, .text($1))
         }
-        return try await SettingRoutes.item(of: view, wanted.name, filters, call)
+        return try await call.item(of: view, named: wanted.name, where: filters)
     }
 
     private static func save(_ command: some ScheduleCommand, _ keyName: String, _ call: Call) async throws -> Response
@@ -125,15 +242,5 @@ enum ScheduleRoutes {
             ])
         }
         return .json(JSONValue(members: ["items": .array(items)]))
-    }
-}
-
-extension Call {
-    /// The tenant of the query. Any other parameter is refused: with a mistyped one the request would go to the default
-    /// tenant.
-    func queriedTenantID() throws(Problem) -> String {
-        try self.checkQuery(self.request.method == .GET ? ["tenantId", "consistency"] : ["tenantId"])
-        let given = self.queryValues("tenantId")
-        return try self.tenantID(named: given.isEmpty ? defaultTenantID : given.joined(separator: ","))
     }
 }

@@ -1,13 +1,26 @@
 import Authentication
+import HTTPAPI
 import JSON
 import NIOHTTP1
-import ProcessEngine
 import Schedules
+import StateMachine
 
 /// Requests that trigger schedules. Their signature takes the place of a login.
 enum WebhookRoutes {
-    static let bodyBytes = 64 << 10
-    static let routes = [Route(.POST, "/thalweg/v1/webhooks/{name}", body: .event, deliver).needing(.open)]
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/thalweg/v1/webhooks/{name}",
+            "Trigger a schedule, with the header fields webhook-id, webhook-timestamp and webhook-signature",
+            needs: .open,
+            audit: .processInstance.folded,
+            body: .event,
+            takes: .anything,
+            query: .inTenant,
+            gives: ["result": .words(["CREATED", "DUPLICATE", "SKIPPED"])],
+            handler: deliver
+        )
+    ]
 
     private static let secretPrefix = "whsec_"
 
@@ -24,7 +37,7 @@ enum WebhookRoutes {
         definition.set("webhook", .object(webhook))
         // The same request must make the same command, to be found unchanged or to meet its receipt.
         let context = context(of: try ScheduleRoutes.address(call))
-        let sealed = try ConnectionRoutes.box(call).seal(secret, context: context, isRepeatable: true)
+        let sealed = try call.secretBox().seal(secret, context: context, isRepeatable: true)
         return (JSONValue.object(definition).serialized(), Array(sealed.utf8))
     }
 
@@ -41,8 +54,8 @@ enum WebhookRoutes {
         }
         guard !sealed.isEmpty else { return ([], []) }
         let text = String(decoding: sealed, as: UTF8.self)
-        guard let key = try ConnectionRoutes.box(call).open(text, context: context(of: webhook)) else {
-            throw ConnectionRoutes.keyProblem("the key that the secret was saved with, but this node has another")
+        guard let key = try call.secretBox().open(text, context: context(of: webhook)) else {
+            throw Problem.secretsKey("the key that the secret was saved with, but this node has another")
         }
         return (sealed, key)
     }

@@ -2,27 +2,39 @@ import JSON
 import NIOCore
 import NIOHTTP1
 
-/// The OpenAPI 3.1 descriptions of what this server does, made from its routes (decision 113).
+/// The OpenAPI 3.1 descriptions of what this server does, made from its routes.
 struct OpenAPIDocument {
-    static let routes = [
-        Route(.GET, "/v2/openapi.json") { _ in Self.response(Self.compatible) },
-        Route(.GET, "/thalweg/v1/openapi.json") { _ in Self.response(Self.own) },
-    ].map { $0.needing(.login).described(RouteManual("Get this description", gives: .variables)) }
+    static let routes: [Route] = [
+        Route(.GET, "/v2/openapi.json", "Get this description", needs: .login, gives: .variables) {
+            response(\.compatible, $0)
+        },
+        Route(.GET, "/thalweg/v1/openapi.json", "Get this description", needs: .login, gives: .variables) {
+            response(\.own, $0)
+        },
+    ]
 
-    static let consistency = Shape.words(["linearizable", "stale"])
+    private struct Texts: Sendable {
+        let compatible: ByteBuffer
+        let own: ByteBuffer
 
-    private static let compatible = Self.text(
-        "Thalweg: processes, jobs and accounts",
-        version: "2",
-        about: "What Thalweg implements of the REST API of Camunda 8. Its other operations answer 501. Commands on "
-            + "processes take the header field Idempotency-Key: a repeated request with it gets the first answer."
-    ) { $0.hasPrefix("/v2/") }
-
-    private static let own = Self.text(
-        "Thalweg: running a cluster",
-        version: "1",
-        about: "What only Thalweg has: members, placement, alarms, backups, tokens and quotas."
-    ) { !$0.hasPrefix("/v2/") }
+        init(_ routes: [Route]) {
+            self.compatible = OpenAPIDocument.text(
+                of: routes,
+                "Thalweg: processes, jobs and accounts",
+                version: "2",
+                about:
+                    "What Thalweg implements of the REST API of Camunda 8. Its other operations answer 501. Commands "
+                    + "on processes take the header field Idempotency-Key: a repeated request with it gets the first "
+                    + "answer."
+            ) { $0.hasPrefix("/v2/") }
+            self.own = OpenAPIDocument.text(
+                of: routes,
+                "Thalweg: running a cluster",
+                version: "1",
+                about: "What only Thalweg has: members, placement, alarms, backups, tokens and quotas."
+            ) { !$0.hasPrefix("/v2/") }
+        }
+    }
 
     private static let problem = Shape.named(
         "Problem",
@@ -31,18 +43,24 @@ struct OpenAPIDocument {
 
     private var components = JSONObject()
 
-    private static func response(_ text: ByteBuffer) -> Response {
-        Response(status: 200, contentType: "application/json", body: text)
+    private static func response(_ text: KeyPath<Texts, ByteBuffer>, _ call: Call) -> Response {
+        let texts = call.backend.shared { Texts(call.backend.routes) }
+        return Response(status: 200, contentType: "application/json", body: texts[keyPath: text])
     }
 
-    private static func text(_ title: String, version: String, about: String, has isPart: (String) -> Bool)
+    private static func text(
+        of routes: [Route],
+        _ title: String,
+        version: String,
+        about: String,
+        has isPart: (String) -> Bool
+    )
         -> ByteBuffer
     {
         var (document, paths) = (OpenAPIDocument(), JSONObject())
-        for route in HTTPAPI.routes.sorted(by: { $0.name < $1.name }) where isPart(route.pattern) {
-            guard let manual = route.manual, manual.isListed else { continue }
+        for route in routes.sorted(by: { $0.name < $1.name }) where isPart(route.pattern) && route.isDocumented {
             var methods = paths[route.pattern]?.objectValue ?? JSONObject()
-            methods.set(route.method.rawValue.lowercased(), document.operation(route, manual))
+            methods.set(route.method.rawValue.lowercased(), document.operation(route))
             paths.set(route.pattern, .object(methods))
         }
         func scheme(_ name: String) -> JSONValue {
@@ -64,7 +82,7 @@ struct OpenAPIDocument {
         return ByteBuffer(bytes: whole.serialized())
     }
 
-    private mutating func operation(_ route: Route, _ manual: RouteManual) -> JSONValue {
+    private mutating func operation(_ route: Route) -> JSONValue {
         let segments = route.pattern.split(separator: "/").drop { ["v2", "thalweg", "v1"].contains($0) }
         let words = segments.flatMap { ($0.first == "{" ? "by-" + $0 : $0).split { !$0.isLetter } }
         var operation = JSONObject()
@@ -72,11 +90,11 @@ struct OpenAPIDocument {
             "operationId",
             .string(route.method.rawValue.lowercased() + words.map(\.capitalizedFirst).joined())
         )
-        operation.set("summary", .string(manual.summary))
+        operation.set("summary", .string(route.summary))
         operation.set("tags", .array(segments.prefix(1).map { .string(String($0)) }))
         if route.need == .open { operation.set("security", .array([])) }
-        operation.set("parameters", .array(self.parameters(route, manual)))
-        if let body = manual.body {
+        operation.set("parameters", .array(self.parameters(route)))
+        if let body = route.requestShape {
             let isRaw = route.body == .stream && body.properties.isEmpty
             let isForm = route.body == .multipart || route.body == .stream
             let type = isRaw ? "application/octet-stream" : isForm ? "multipart/form-data" : "application/json"
@@ -85,7 +103,7 @@ struct OpenAPIDocument {
             operation.set("requestBody", JSONValue(members: ["required": .bool(isRequired), "content": content]))
         }
         var responses = JSONObject()
-        for success in manual.successes {
+        for success in route.successes {
             var response = JSONObject()
             response.set("description", .string(HTTPResponseStatus(statusCode: success.status).reasonPhrase))
             if let type = success.contentType { response.set("content", self.content(type, success.shape)) }
@@ -106,15 +124,15 @@ struct OpenAPIDocument {
         return .object(content)
     }
 
-    private mutating func parameters(_ route: Route, _ manual: RouteManual) -> [JSONValue] {
+    private mutating func parameters(_ route: Route) -> [JSONValue] {
         let inPath = route.pattern.split(separator: "/").filter { $0.first == "{" }.map { segment in
             let name = String(segment.dropFirst().dropLast())
             let shape: Shape = name.hasSuffix("Key") ? .key : name == "nodeId" ? .node : .name
             return (place: "path", property: Shape.Property(name: name, isRequired: true, shape: shape))
         }
-        let described = manual.query.properties
+        let described = route.queryShape.properties
         let declared = (route.queryParameters ?? []).filter { name in !described.contains { $0.name == name } }.map {
-            Shape.Property(name: $0, isRequired: false, shape: $0 == "consistency" ? Self.consistency : .boolean)
+            Shape.Property(name: $0, isRequired: false, shape: $0 == "consistency" ? .consistency : .boolean)
         }
         return (inPath + (described + declared).map { (place: "query", property: $0) }).map { place, property in
             JSONValue(members: [

@@ -1,9 +1,9 @@
-import ProcessEngine
+package import StateMachine
 
 /// The shapes of searches and of their rows follow from the views, as what the server accepts and writes does.
 extension Shape {
     /// A row as `RowWriter` writes it.
-    static func item(_ view: View) -> Shape {
+    package static func item(_ view: View) -> Shape {
         let properties = SearchSchema.of(view).items.map { name, source -> (String, Shape) in
             switch source {
             case .field(let field, let type): (name, view.fields[field].isNullable ? value(type).orNull : value(type))
@@ -15,21 +15,26 @@ extension Shape {
         return .named(view.typeName, Shape(properties))
     }
 
-    static func page(of item: Shape) -> Shape {
+    package static func page(of item: Shape) -> Shape {
         let page: Shape = ["totalItems": .integer, "hasMoreTotalItems": .boolean, "startCursor endCursor": text.orNull]
         return ["items": .list(item), "page": .named("PageInfo", page)]
     }
 
+    /// The response to a search of the view.
+    package static func page(_ view: View) -> Shape {
+        .page(of: view.truncatesValues ? Shape.item(view).and(["isTruncated": .boolean]) : .item(view))
+    }
+
     /// A body as `SearchTranslator` reads it.
-    static func search(_ schema: SearchSchema, filter: Shape? = nil) -> Shape {
+    package static func search(_ schema: SearchSchema, filter: Shape? = nil, sortField: Shape? = nil) -> Shape {
         let page: Shape = [
             "limit?": .integer(in: 1...10_000), "from?": .integer(in: 0...Int64(Int32.max)), "after? before?": .text,
         ]
-        let order: Shape = ["field": .words(schema.sorts.map(\.name)), "order?": .words(["ASC", "DESC"])]
+        let order: Shape = ["field": sortField ?? .words(schema.sorts.map(\.name)), "order?": .words(["ASC", "DESC"])]
         return ["filter?": filter ?? .filter(schema), "sort?": .list(order), "page?": .named("PageRequest", page)]
     }
 
-    static func filter(_ schema: SearchSchema) -> Shape {
+    package static func filter(_ schema: SearchSchema) -> Shape {
         let conditions = Shape(
             schema.filters.compactMap { name, rule in condition(rule, schema.view).map { (name + "?", $0) } }
         )
@@ -71,8 +76,8 @@ extension Shape {
         }
     }
 
-    static let int32 = Shape.integer(in: Int64(Int32.min)...Int64(Int32.max))
-    static let tag = Shape.matching("^[A-Za-z][A-Za-z0-9_:.-]{0,99}$")
+    package static let int32 = Shape.integer(in: Int64(Int32.min)...Int64(Int32.max))
+    package static let tag = Shape.matching("^[A-Za-z][A-Za-z0-9_:.-]{0,99}$")
 
     private static func value(_ type: ViewFieldType) -> Shape {
         switch type {

@@ -1,11 +1,11 @@
-import JSON
+package import JSON
 
 /// The form of a JSON value, written briefly; it becomes a JSON Schema.
 ///
 /// `["name": .text, "retries?": .integer]` is an object, in which a name with `?` may be absent and several names in
 /// one key share their shape. `[.text]` is an array.
-indirect enum Shape: Sendable {
-    struct Property: Sendable {
+package indirect enum Shape: Sendable {
+    package struct Property: Sendable {
         var name: String
         var isRequired: Bool
         var shape: Shape
@@ -20,31 +20,38 @@ indirect enum Shape: Sendable {
     /// Stands among the document's components, and gives generated clients a type's name.
     case named(String, Shape)
 
-    static let anything = Shape.plain(.object(JSONObject()))
-    static let null = Self.typed("null")
-    static let text = Self.typed("string")
+    package static let anything = Shape.plain(.object(JSONObject()))
+    package static let null = Self.typed("null")
+    package static let text = Self.typed("string")
     /// A text that is not empty.
-    static let name = Self.typed("string", ["minLength": .int(1)])
-    static let boolean = Self.typed("boolean")
-    static let integer = Self.typed("integer", ["format": .string("int64")])
-    static let date = Self.typed("string", ["format": .string("date-time")])
-    static let file = Self.typed("string", ["format": .string("binary")])
-    static let key = Shape.named("Key", .matching("^-?[0-9]{1,19}$"))
-    static let tenant = Shape.named("TenantId", .matching("^(<default>|[A-Za-z0-9_.-]{1,31})$"))
+    package static let name = Self.typed("string", ["minLength": .int(1)])
+    package static let boolean = Self.typed("boolean")
+    package static let integer = Self.typed("integer", ["format": .string("int64")])
+    package static let date = Self.typed("string", ["format": .string("date-time")])
+    package static let file = Self.typed("string", ["format": .string("binary")])
+    package static let key = Shape.named("Key", .matching("^-?[0-9]{1,19}$"))
+    package static let tenant = Shape.named("TenantId", .matching("^(<default>|[A-Za-z0-9_.-]{1,31})$"))
+    /// The id of a node.
+    package static let node = Shape.integer(in: 1...Int64(Int32.max))
+    package static let consistency = Shape.words(["linearizable", "stale"])
+    /// The query of a route that acts within one tenant.
+    package static let inTenant: Shape = ["tenantId?": .tenant]
     /// An object with any names and values.
-    static let variables = Shape.object([], isOpen: true)
+    package static let variables = Shape.object([], isOpen: true)
 
-    static func integer(in bounds: ClosedRange<Int64>) -> Shape {
+    package static func integer(in bounds: ClosedRange<Int64>) -> Shape {
         self.typed("integer", ["minimum": .int(bounds.lowerBound), "maximum": .int(bounds.upperBound)])
     }
 
-    static func integer(from least: Int64) -> Shape {
+    package static func integer(from least: Int64) -> Shape {
         self.typed("integer", ["format": .string("int64"), "minimum": .int(least)])
     }
 
-    static func words(_ words: [String]) -> Shape { self.typed("string", ["enum": .array(words.map { .string($0) })]) }
+    package static func words(_ words: [String]) -> Shape {
+        self.typed("string", ["enum": .array(words.map { .string($0) })])
+    }
 
-    static func matching(_ pattern: String) -> Shape { self.typed("string", ["pattern": .string(pattern)]) }
+    package static func matching(_ pattern: String) -> Shape { self.typed("string", ["pattern": .string(pattern)]) }
 
     private static func typed(_ type: String, _ more: KeyValuePairs<String, JSONValue> = [:]) -> Shape {
         var schema = JSONObject()
@@ -53,10 +60,10 @@ indirect enum Shape: Sendable {
         return .plain(.object(schema))
     }
 
-    var orNull: Shape { .anyOf([self, .null]) }
+    package var orNull: Shape { .anyOf([self, .null]) }
 
     /// The same object, but further properties are ignored.
-    var open: Shape { .object(self.properties, isOpen: true) }
+    package var open: Shape { .object(self.properties, isOpen: true) }
 
     /// Those of an object; none for anything else.
     var properties: [Property] {
@@ -68,13 +75,13 @@ indirect enum Shape: Sendable {
     }
 
     /// An object with the properties of this one and of another.
-    func and(_ other: Shape) -> Shape { .object(self.properties + other.properties) }
+    package func and(_ other: Shape) -> Shape { .object(self.properties + other.properties) }
 }
 
 extension Shape: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral {
-    init(dictionaryLiteral entries: (String, Shape)...) { self.init(entries) }
+    package init(dictionaryLiteral entries: (String, Shape)...) { self.init(entries) }
 
-    init(_ entries: [(String, Shape)]) {
+    package init(_ entries: [(String, Shape)]) {
         self = .object(
             entries.flatMap { names, shape in
                 names.split(separator: " ").map {
@@ -84,7 +91,7 @@ extension Shape: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral {
         )
     }
 
-    init(arrayLiteral elements: Shape...) { self = .list(elements.count == 1 ? elements[0] : .anyOf(elements)) }
+    package init(arrayLiteral elements: Shape...) { self = .list(elements.count == 1 ? elements[0] : .anyOf(elements)) }
 }
 
 extension Shape {

@@ -2,29 +2,29 @@ import Glibc
 import NIOCore
 
 /// Bytes that are read once, from the first to the last.
-protocol ByteSource: AnyObject {
+package protocol ByteSource: AnyObject {
     /// Hands over so many bytes, piece by piece; fewer only at the end.
     func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws
 }
 
 extension ByteSource {
     /// Appends until there are so many; fewer only at the end.
-    func fill(_ bytes: inout [UInt8], to count: Int) async throws {
+    package func fill(_ bytes: inout [UInt8], to count: Int) async throws {
         try await self.read(count - bytes.count) { bytes.append(contentsOf: $0.assumingMemoryBound(to: UInt8.self)) }
     }
 }
 
 /// The body of a request to a route with `BodyUse.stream`, whether it was collected or is still coming.
-final class BodyReader: ByteSource {
+package final class BodyReader: ByteSource {
     private let pipe: BodyPipe?
     private var pieces: ArraySlice<ByteBuffer>
 
-    init(_ request: Request) {
+    package init(_ request: Request) {
         self.pipe = request.pipe
         self.pieces = request.pipe == nil ? [ByteBuffer(bytes: request.body)] : []
     }
 
-    func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
+    package func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
         var wanted = count
         while wanted > 0 {
             if self.pieces.isEmpty { self.pieces = try await self.pipe?.next()[...] ?? [] }
@@ -41,11 +41,11 @@ final class BodyReader: ByteSource {
 }
 
 /// Reads a `multipart/form-data` body part by part, with no part whole in memory. As a source it gives the present one.
-final class PartReader: ByteSource {
-    struct Head {
-        var name = ""
-        var fileName: String?
-        var contentType: String?
+package final class PartReader: ByteSource {
+    package struct Head {
+        package var name = ""
+        package var fileName: String?
+        package var contentType: String?
     }
 
     private static let windowBytes = 256 << 10
@@ -59,13 +59,13 @@ final class PartReader: ByteSource {
     private var position = 0
     private var isAtDelimiter = false
 
-    init(_ source: any ByteSource, contentType: String?) throws(Problem) {
+    package init(_ source: any ByteSource, contentType: String?) throws(Problem) {
         self.source = source
         self.delimiter = Self.lineEnd + Array("--\(try MultipartBody.boundary(contentType))".utf8)
     }
 
     /// Goes on to the next part; nil behind the last. The one before must have been read to its end.
-    func next() async throws -> Head? {
+    package func next() async throws -> Head? {
         var preamble: [UInt8] = []
         try await self.fill(&preamble, to: Self.headBytes)
         guard self.isAtDelimiter else { throw Problem.invalid("Expected a multipart boundary, but got other bytes") }
@@ -89,7 +89,7 @@ final class PartReader: ByteSource {
         return head
     }
 
-    func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
+    package func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
         var wanted = count
         while wanted > 0, !self.isAtDelimiter {
             try await self.load(self.delimiter.count)
@@ -108,7 +108,7 @@ final class PartReader: ByteSource {
     }
 
     /// Reads what is behind the last part.
-    func finish() async throws {
+    package func finish() async throws {
         var epilogue: [UInt8] = []
         try await self.source.fill(&epilogue, to: Self.headBytes)
     }

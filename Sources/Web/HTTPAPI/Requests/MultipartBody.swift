@@ -1,11 +1,11 @@
 /// The parts of a `multipart/form-data` body (RFC 7578 over RFC 2046). Works on collected bytes whose number the caller
 /// has bounded; parts, their header fields and the sizes of those are bounded here.
-struct MultipartBody {
-    struct Part: Hashable {
-        var name: String
-        var filename: String?
+package struct MultipartBody {
+    package struct Part: Hashable {
+        package var name: String
+        package var filename: String?
         /// Position in the body.
-        var content: Range<Int>
+        package var content: Range<Int>
     }
 
     private static let partLimit = 1000
@@ -13,11 +13,11 @@ struct MultipartBody {
     /// RFC 2046, section 5.1.1.
     private static let boundaryLengthLimit = 70
 
-    let bytes: [UInt8]
-    let parts: [Part]
+    package let bytes: [UInt8]
+    package let parts: [Part]
 
     /// - Parameter contentType: the request's `Content-Type`.
-    init(_ bytes: [UInt8], contentType: String?) throws(Problem) {
+    package init(_ bytes: [UInt8], contentType: String?) throws(Problem) {
         let delimiter = [0x2D, 0x2D] + Array(try Self.boundary(contentType).utf8)
         self.bytes = bytes
         self.parts = try Self.parts(of: bytes, delimiter: delimiter)

@@ -1,10 +1,10 @@
-import JSON
-import ProcessEngine
+package import JSON
+package import StateMachine
 
 /// A JSON object of a request: closed (an unknown property is refused), its members read by name and type. The values
 /// stay bytes of the body until they are asked for, so variables are decoded only
 /// where they are not in canonical form.
-struct RequestObject {
+package struct RequestObject {
     static let empty = RequestObject(bytes: [], members: [], path: "")
 
     private static let nameListLimit = 10_000
@@ -22,7 +22,7 @@ struct RequestObject {
     }
 
     /// - Parameter allowed: names of all properties; nil lets unknown ones pass unread.
-    init(_ bytes: [UInt8], allowed: [String]?, depth: Int, path: String = "") throws(Problem) {
+    package init(_ bytes: [UInt8], allowed: [String]?, depth: Int, path: String = "") throws(Problem) {
         do {
             self.members = try JSONScanner.topLevelMembers(of: bytes, limits: JSONLimits(depth: depth))
         } catch {
@@ -40,7 +40,7 @@ struct RequestObject {
         }
     }
 
-    static func malformed(_ error: JSONError) -> Problem {
+    package static func malformed(_ error: JSONError) -> Problem {
         .invalid("The body is malformed at line \(error.line), column \(error.column): \(error.message)")
     }
 
@@ -54,10 +54,10 @@ struct RequestObject {
         return nil
     }
 
-    func has(_ name: String) -> Bool { self.range(name) != nil }
+    package func has(_ name: String) -> Bool { self.range(name) != nil }
 
     /// The text of an object as it was sent; nil if it is absent, null or something else.
-    func json(_ name: String) -> [UInt8]? {
+    package func json(_ name: String) -> [UInt8]? {
         guard let range = self.range(name), self.bytes[range.lowerBound] == UInt8(ascii: "{") else { return nil }
         return Array(self.bytes[range])
     }
@@ -85,14 +85,14 @@ struct RequestObject {
 
     // MARK: Scalars
 
-    func string(_ name: String) throws(Problem) -> String? {
+    package func string(_ name: String) throws(Problem) -> String? {
         guard let range = self.range(name) else { return nil }
         guard let text = self.string(in: range) else { throw self.mismatch("a string", name, range) }
         return text
     }
 
     /// A string that must be there and must not be empty.
-    func requiredString(_ name: String) throws(Problem) -> String {
+    package func requiredString(_ name: String) throws(Problem) -> String {
         guard let text = try self.string(name) else { throw self.mismatch("a string", name, nil) }
         guard !text.isEmpty else {
             throw .invalid("Expected a string that is not empty for '\(self.path)\(name)', but got an empty one")
@@ -108,7 +108,7 @@ struct RequestObject {
         return (try? JSONParser.parse(self.bytes[range]))?.stringValue
     }
 
-    func bool(_ name: String) throws(Problem) -> Bool? {
+    package func bool(_ name: String) throws(Problem) -> Bool? {
         guard let range = self.range(name) else { return nil }
         switch self.bytes[range.lowerBound] {
         case UInt8(ascii: "t"): return true
@@ -118,7 +118,7 @@ struct RequestObject {
     }
 
     /// An integer inside `bounds`.
-    func integer<Number: FixedWidthInteger>(
+    package func integer<Number: FixedWidthInteger>(
         _ name: String,
         in bounds: ClosedRange<Number> = Number.min...Number.max
     ) throws(Problem) -> Number? {
@@ -137,7 +137,7 @@ struct RequestObject {
         return number
     }
 
-    func requiredInteger<Number: FixedWidthInteger>(
+    package func requiredInteger<Number: FixedWidthInteger>(
         _ name: String,
         in bounds: ClosedRange<Number>
     ) throws(Problem) -> Number {
@@ -148,7 +148,7 @@ struct RequestObject {
     }
 
     /// A key, which is a string of digits.
-    func key(_ name: String) throws(Problem) -> Key? {
+    package func key(_ name: String) throws(Problem) -> Key? {
         guard let range = self.range(name) else { return nil }
         guard let text = self.string(in: range) else {
             throw self.mismatch("a key (a string of digits)", name, range)
@@ -159,7 +159,7 @@ struct RequestObject {
     // MARK: Lists and objects
 
     /// An array of strings.
-    func strings(_ name: String, limit: Int = nameListLimit) throws(Problem) -> [String]? {
+    package func strings(_ name: String, limit: Int = nameListLimit) throws(Problem) -> [String]? {
         guard let range = self.range(name) else { return nil }
         guard let elements = (try? JSONParser.parse(self.bytes[range]))?.arrayValue else {
             throw self.mismatch("an array of strings", name, range)
@@ -183,7 +183,7 @@ struct RequestObject {
     }
 
     /// An array of objects.
-    func objects(_ name: String, allowed: [String], limit: Int) throws(Problem) -> [RequestObject]? {
+    package func objects(_ name: String, allowed: [String], limit: Int) throws(Problem) -> [RequestObject]? {
         guard let range = self.range(name) else { return nil }
         guard let elements = (try? JSONParser.parse(self.bytes[range]))?.arrayValue else {
             throw self.mismatch("an array of objects", name, range)
@@ -208,7 +208,7 @@ struct RequestObject {
         return objects
     }
 
-    func object(_ name: String, allowed: [String]?) throws(Problem) -> RequestObject? {
+    package func object(_ name: String, allowed: [String]?) throws(Problem) -> RequestObject? {
         guard let range = self.range(name) else { return nil }
         guard self.bytes[range.lowerBound] == UInt8(ascii: "{") else {
             throw self.mismatch("an object", name, range)
@@ -221,7 +221,7 @@ struct RequestObject {
         )
     }
 
-    func requiredObject(_ name: String, allowed: [String]?) throws(Problem) -> RequestObject {
+    package func requiredObject(_ name: String, allowed: [String]?) throws(Problem) -> RequestObject {
         guard let object = try self.object(name, allowed: allowed) else {
             throw self.mismatch("an object", name, nil)
         }
@@ -231,16 +231,16 @@ struct RequestObject {
     // MARK: Variables
 
     /// Any JSON value but null, in canonical form.
-    func requiredValue(_ name: String) throws(Problem) -> [UInt8] {
+    package func requiredValue(_ name: String) throws(Problem) -> [UInt8] {
         guard let range = self.range(name) else { throw self.mismatch("a value", name, nil) }
         return CanonicalJSON.text(self.bytes[range])
     }
 
     /// An object of variables, each value in canonical form, however the client wrote it.
-    func variables(_ name: String = "variables", isRequired: Bool = false) throws(Problem) -> VariableDocument {
+    package func namedValues(_ name: String, isRequired: Bool) throws(Problem) -> [(name: String, value: [UInt8])] {
         guard let range = self.range(name) else {
             if isRequired { throw self.mismatch("an object", name, nil) }
-            return VariableDocument()
+            return []
         }
         guard self.bytes[range.lowerBound] == UInt8(ascii: "{") else {
             throw self.mismatch("an object", name, range)
@@ -252,7 +252,7 @@ struct RequestObject {
         } catch {
             throw Self.malformed(error)
         }
-        var entries: [VariableDocument.Entry] = []
+        var entries: [(name: String, value: [UInt8])] = []
         entries.reserveCapacity(members.count)
         for member in members {
             guard !member.key.isEmpty, member.key.utf8.count <= Self.variableNameLimit else {
@@ -262,8 +262,8 @@ struct RequestObject {
                 )
             }
             let value = CanonicalJSON.text(document[member.value])
-            entries.append(VariableDocument.Entry(name: member.key, value: value))
+            entries.append((member.key, value))
         }
-        return VariableDocument(entries)
+        return entries
     }
 }

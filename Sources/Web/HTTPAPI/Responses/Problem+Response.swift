@@ -6,7 +6,7 @@ extension Problem {
     private static let detailLengthLimit = 8192
 
     /// The response, naming the path that was asked for.
-    func response(path: String) -> Response {
+    package func response(path: String) -> Response {
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("type", "about:blank")

@@ -1,29 +1,46 @@
-import ProcessEngine
+package import StateMachine
 
 /// Why a request was not carried out; rendered as `application/problem+json` (RFC 9457).
-struct Problem: Error, Hashable {
-    var status: Int
+package struct Problem: Error, Hashable {
+    package var status: Int
     /// A short name of the kind of problem; for refusals of the engine their code.
-    var title: String
+    package var title: String
     /// "Expected X, but got Y".
-    var detail: String
+    package var detail: String
     /// For 405: what may be done instead.
-    var allowedMethods: [String] = []
+    let allowedMethods: [String]
     /// For 504: the process instance that was created all the same.
-    var processInstanceKey: Key? = nil
+    let processInstanceKey: Key?
+
+    package init(
+        status: Int,
+        title: String,
+        detail: String,
+        allowedMethods: [String] = [],
+        processInstanceKey: Key? = nil
+    ) {
+        (self.status, self.title, self.detail) = (status, title, detail)
+        (self.allowedMethods, self.processInstanceKey) = (allowedMethods, processInstanceKey)
+    }
 
     /// The caller sent what it must not send.
-    static func invalid(_ detail: String) -> Problem {
+    package static func invalid(_ detail: String) -> Problem {
         Problem(status: 400, title: "INVALID_ARGUMENT", detail: detail)
     }
 
-    static func notFound(_ detail: String) -> Problem { Problem(status: 404, title: "NOT_FOUND", detail: detail) }
+    package static func notFound(_ detail: String) -> Problem {
+        Problem(status: 404, title: "NOT_FOUND", detail: detail)
+    }
+
+    package static func noRow(_ view: View, _ key: Key) -> Problem {
+        .notFound("Expected a \(view.noun) with key '\(key)', but found none")
+    }
 
     static func unknownPath(_ path: Substring) -> Problem {
         .notFound("Expected a path of this API, but got \(Self.quoted(path))")
     }
 
-    static func tooLarge(limit: Int) -> Problem {
+    package static func tooLarge(limit: Int) -> Problem {
         Problem(
             status: 413,
             title: "PAYLOAD_TOO_LARGE",
@@ -36,14 +53,27 @@ struct Problem: Error, Hashable {
         return Problem(status: 408, title: "REQUEST_TIMEOUT", detail: detail)
     }
 
-    static func unsupported(_ what: String) -> Problem {
+    package static func unsupported(_ what: String) -> Problem {
         Problem(status: 501, title: "NOT_IMPLEMENTED", detail: "\(what) is not supported by this version of Thalweg")
     }
 
-    /// A name that came from a client, quoted and short enough for a message.
-    static func quoted(_ text: some StringProtocol) -> String { "'\(Self.shortened(String(text), to: 64))'" }
+    package static func forbidden(_ detail: String) -> Problem {
+        Problem(status: 403, title: "FORBIDDEN", detail: detail)
+    }
 
-    static func shortened(_ text: String, to length: Int) -> String {
+    package static func tooMany(_ detail: String) -> Problem {
+        Problem(status: 429, title: "RESOURCE_EXHAUSTED", detail: detail)
+    }
+
+    package static func secretsKey(_ text: String) -> Problem {
+        let detail = "Expected \(text); start all nodes with the same --secrets-key-file"
+        return Problem(status: 409, title: "INVALID_STATE", detail: detail)
+    }
+
+    /// A name that came from a client, quoted and short enough for a message.
+    package static func quoted(_ text: some StringProtocol) -> String { "'\(Self.shortened(String(text), to: 64))'" }
+
+    package static func shortened(_ text: String, to length: Int) -> String {
         guard text.utf8.count > length else { return text }
         return String(decoding: text.utf8.prefix(length), as: UTF8.self) + "…"
     }

@@ -1,28 +1,49 @@
 import Gateway
 import Identifiers
-import JSON
+package import JSON
 import NIOCore
-import ProcessEngine
+package import StateMachine
 
 extension Response {
     /// 200 with the JSON text that was written.
-    static func json(_ writer: JSONWriter) -> Response { .bytes(writer.bytes, contentType: "application/json") }
+    package static func json(_ writer: JSONWriter) -> Response { .bytes(writer.bytes, contentType: "application/json") }
+
+    package static func json(_ value: JSONValue) -> Response {
+        .bytes(value.serialized(), contentType: "application/json")
+    }
+
+    /// A stream of server-sent events, which neither browsers nor proxies are to keep.
+    package static func events(_ feed: @escaping @Sendable (_ write: @Sendable (String) -> Void) async -> Void)
+        -> Response
+    {
+        var response = Response(status: 200, contentType: "text/event-stream", fields: [("X-Accel-Buffering", "no")])
+        response.feed = feed
+        return response
+    }
+
+    package static func item(_ row: ViewRow, _ view: View, status: Int = 200) -> Response {
+        var writer = JSONWriter()
+        RowWriter.write(row, SearchSchema.of(view), .other, to: &writer)
+        var response = Response.json(writer)
+        response.status = status
+        return response
+    }
 
     /// 204, done.
-    static func done() -> Response { Response(status: 204) }
+    package static func done() -> Response { Response(status: 204) }
 
-    static func text(_ text: String, contentType: String = "text/plain; charset=utf-8") -> Response {
+    package static func text(_ text: String, contentType: String = "text/plain; charset=utf-8") -> Response {
         Response(status: 200, contentType: contentType, body: ByteBuffer(string: text))
     }
 
-    static func bytes(_ bytes: [UInt8], contentType: String) -> Response {
+    package static func bytes(_ bytes: [UInt8], contentType: String) -> Response {
         Response(status: 200, contentType: contentType, body: ByteBuffer(bytes: bytes))
     }
 
     /// Says so if the answer to a query may be older than what the cluster has acknowledged.
     ///
     /// - Parameter page: of a search; the groups that it leaves out are named.
-    func answering(_ call: Call, with page: SearchPage? = nil) throws(Problem) -> Response {
+    package func answering(_ call: Call, with page: SearchPage? = nil) throws(Problem) -> Response {
         guard try call.consistency() == .stale else { return self }
         var response = self
         response.fields.append(("Thalweg-Consistency", "stale"))

@@ -1,26 +1,41 @@
-import Fleet
 import Gateway
 import JSON
 import NIOHTTP1
-import ProcessEngine
+import StateMachine
 
 /// What a node says of itself, and of what the caller may do.
 enum AboutRoutes {
-    static let routes = [Route(.GET, "/thalweg/v1/about", about).needing(.login)]
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/about",
+            "Get what this node says of itself, and what the caller may do",
+            needs: .login,
+            gives: [
+                "version clusterId": .text, "nodeId": .integer, "name colour": .text.orNull, "addresses": [.text],
+                "hasLogin hasTenants": .boolean,
+                "caller": [
+                    "username": .text.orNull, "isAdministrator": .boolean, "tenantIds": [.text],
+                    "permissions": [["resourceType permissionType": .text, "resourceIds": [.text]]],
+                ],
+            ],
+            handler: about
+        )
+    ]
 
     @Sendable
     private static func about(_ call: Call) async throws -> Response {
-        let (status, console) = (await call.backend.status.clusterStatus(), call.backend.console)
+        let (status, console) = (await call.backend.status.clusterStatus(), call.backend.configuration.console)
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("version", status.version)
         writer.member("clusterId", status.clusterID)
         writer.member("nodeId", status.nodeID)
         writer.optionalMember("name", console.name)
-        writer.optionalMember("colour", console.colour?.rawValue)
-        writer.stringsMember("addresses", console.addresses.map(\.description))
+        writer.optionalMember("colour", console.colour)
+        writer.stringsMember("addresses", console.addresses)
         writer.member("hasLogin", call.backend.gate != nil)
-        writer.member("hasTenants", call.backend.gate?.settings.hasTenants ?? false)
+        writer.member("hasTenants", call.backend.gate?.hasTenants ?? false)
         writer.key("caller")
         Self.write(call.access, to: &writer)
         writer.endObject()

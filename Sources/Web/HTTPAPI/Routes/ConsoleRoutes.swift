@@ -1,13 +1,15 @@
 import Console
-import Fleet
 import NIOCore
 import NIOHTTP1
 
 /// The console: pages for browsers, which use the API like any other client.
 enum ConsoleRoutes {
     static let routes: [Route] = ["/", "/assets/{version}/{file}", "/assets/{version}/{folder}/{file}"].flatMap {
-        [Route(.GET, $0, body: .ignored, Self.file), Route(.HEAD, $0, body: .ignored, Self.file)]
-    }.map { $0.needing(.open).described(.unlisted) }
+        path in
+        [HTTPMethod.GET, .HEAD].map {
+            Route($0, path, "Get a file of the console", needs: .open, body: .ignored, answers: [], handler: file)
+        }
+    }
 
     /// Nothing from elsewhere is loaded or run, and no other site shows the console in a frame.
     private static let ownPolicy =
@@ -15,7 +17,7 @@ enum ConsoleRoutes {
 
     /// A page may ask the other nodes whether they run, so that it can go on there.
     private static func policy(_ call: Call) -> String {
-        let others = call.backend.console.addresses.map(\.description)
+        let others = call.backend.configuration.console.addresses
         return others.isEmpty
             ? Self.ownPolicy : "\(Self.ownPolicy); connect-src 'self' \(others.joined(separator: " "))"
     }

@@ -1,15 +1,45 @@
 import Gateway
 import NIOHTTP1
+import StateMachine
 
 /// What operators and their tools ask a node.
 enum OperationRoutes {
-    static let healthPaths = ["/thalweg/v1/live", "/thalweg/v1/ready", "/v2/status"]
 
-    static let routes = [
-        Route(.GET, "/thalweg/v1/live") { _ in .text("live\n") },
-        Route(.GET, "/thalweg/v1/ready", ready),
-        Route(.GET, "/metrics", metrics),
-        Route(.POST, "/thalweg/v1/echo", echo),
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/live",
+            "Ask whether the process answers",
+            needs: .open,
+            isRateLimited: false,
+            answers: [.other("text/plain")]
+        ) { _ in .text("live\n") },
+        Route(
+            .GET,
+            "/thalweg/v1/ready",
+            "Ask whether this node takes commands",
+            needs: .open,
+            isRateLimited: false,
+            answers: [.other("text/plain")],
+            handler: ready
+        ),
+        Route(
+            .GET,
+            "/metrics",
+            "Get the metrics for Prometheus",
+            needs: .cluster(.readSystem),
+            answers: [.other("text/plain")],
+            handler: metrics
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/echo",
+            "Read a body and do nothing, for benchmarks",
+            needs: .login,
+            audit: .cluster.action("CREATE").readOnly,
+            takes: .anything,
+            handler: echo
+        ),
     ]
 
     @Sendable
@@ -31,11 +61,9 @@ enum OperationRoutes {
 
     @Sendable
     private static func metrics(_ call: Call) async throws -> Response {
-        let health = call.backend.health?.metricsText(hasTenants: call.backend.gate?.settings.hasTenants ?? false)
-        let node = await call.backend.status.metricsText() + (health ?? "")
-        let runner = call.backend.configuration.runners.metrics?() ?? ""
+        let (node, others) = (await call.backend.status.metricsText(), call.backend.configuration.metrics.map { $0() })
         return .text(
-            node + runner + call.backend.metrics.text(),
+            node + others.joined() + call.backend.metrics.text(),
             contentType: "text/plain; version=0.0.4; charset=utf-8"
         )
     }

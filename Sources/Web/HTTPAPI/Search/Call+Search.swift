@@ -1,19 +1,24 @@
-import Gateway
-import JSON
-import ProcessEngine
+package import Gateway
+package import JSON
+package import StateMachine
 
 /// Searches and single rows.
 extension Call {
     /// Runs a query as consistently as the client wants it, turning its error into a problem.
-    func queries<Value>(
+    package func queries<Value>(
         _ query: (any QueryGateway, ReadConsistency) async throws -> Value
     ) async throws -> Value {
         let consistency = try self.consistency()
         do {
-            guard let access, !access.isAdministrator, !self.seesAll else {
+            guard let access = self.restrictedAccess else {
                 return try await query(self.backend.queries, consistency)
             }
-            let visible = VisibleQueries(all: self.backend.queries, access: access, itemPermission: self.itemPermission)
+            let visible = VisibleQueries(
+                all: self.backend.queries,
+                rules: self.backend.viewRules,
+                access: access,
+                itemPermission: self.itemPermission
+            )
             return try await query(visible, consistency)
         } catch let error as QueryError {
             switch error.code {
@@ -25,20 +30,37 @@ extension Call {
         }
     }
 
+    /// Nil if the queries of this call show everything.
+    private var restrictedAccess: Access? { self.seesAll ? nil : self.access.flatMap { $0.isAdministrator ? nil : $0 } }
+
+    /// Reads what belongs to a row, such as its content, if the caller may see that row.
+    package func read<Value>(
+        ifVisible view: View,
+        _ key: Key,
+        _ query: (any QueryGateway, ReadConsistency) async throws -> Value?
+    ) async throws -> Value? {
+        if self.restrictedAccess != nil {
+            guard try await self.queries({ try await $0.row(view, key: key, consistency: $1) }) != nil else {
+                return nil
+            }
+        }
+        return try await self.seeingAll.queries(query)
+    }
+
     /// Answers a search with the view's documented schema, or with `schema`.
-    func search(
+    package func search(
         _ view: View,
         schema: SearchSchema? = nil,
         within: SearchFilter? = nil
     ) async throws -> Response {
         let schema = schema ?? SearchSchema.of(view)
-        let form = view == .variable || view == .clusterVariable ? try self.variableForm() : .other
+        let form = view.truncatesValues ? try self.variableForm() : .other
         let request = try SearchTranslator.request(self.jsonBody(), schema: schema, within: within)
         return try await self.answer(request, schema, form)
     }
 
     /// Runs a search, and answers with its rows.
-    func answer(_ request: SearchRequest, _ schema: SearchSchema, _ form: RowWriter.Form = .other) async throws
+    package func answer(_ request: SearchRequest, _ schema: SearchSchema, _ form: RowWriter.Form = .other) async throws
         -> Response
     {
         try await self.answer(request) { rows, writer in
@@ -47,12 +69,12 @@ extension Call {
     }
 
     /// Writes the items that some rows of a page stand for.
-    typealias ItemWriter = (_ rows: [ViewRow], _ writer: inout JSONWriter) async throws -> Void
+    package typealias ItemWriter = (_ rows: [ViewRow], _ writer: inout JSONWriter) async throws -> Void
 
     /// Runs a search, of which only one part is in memory at a time (decision 117).
     ///
     /// - Parameter partBytes: what the rows of one part may weigh.
-    func answer(_ request: SearchRequest, partBytes: Int = PartedPage.partBytes, items: ItemWriter) async throws
+    package func answer(_ request: SearchRequest, partBytes: Int = PartedPage.partBytes, items: ItemWriter) async throws
         -> Response
     {
         var request = request
@@ -71,12 +93,12 @@ extension Call {
     }
 
     /// One page of a search, as far as the caller may see it.
-    func page(_ request: SearchRequest) async throws -> SearchPage {
+    package func page(_ request: SearchRequest) async throws -> SearchPage {
         try await self.queries { try await $0.search(request, consistency: $1) }
     }
 
     /// An empty body for an answer that may be large.
-    func spooledBody() -> SpooledBody {
+    package func spooledBody() -> SpooledBody {
         SpooledBody(spool: self.backend.spool, room: self.backend.rooms.forAnswers(to: self.client.peer))
     }
 
@@ -113,7 +135,7 @@ extension Call {
     /// Answers with rows that are in memory anyway.
     ///
     /// - Parameter more: writes further members of the answer.
-    func response(
+    package func response(
         _ page: SearchPage,
         to request: SearchRequest,
         _ schema: SearchSchema,
@@ -135,14 +157,24 @@ extension Call {
     private static let rowLimit = 1_000_000
 
     /// Goes through all rows that pass a filter, page by page, in the order of their keys.
-    func forEachRow(of view: View, _ filter: SearchFilter, pageSize: Int = 10_000, _ body: (ViewRow) throws -> Void)
+    package func forEachRow(
+        of view: View,
+        _ filter: SearchFilter,
+        pageSize: Int = 10_000,
+        _ body: (ViewRow) throws -> Void
+    )
         async throws
     {
         try await self.forEachPage(of: view, filter, pageSize: pageSize) { for row in $0 { try body(row) } }
     }
 
     /// The same for several rows at a time.
-    func forEachPage(of view: View, _ filter: SearchFilter, pageSize: Int, _ body: ([ViewRow]) async throws -> Void)
+    package func forEachPage(
+        of view: View,
+        _ filter: SearchFilter,
+        pageSize: Int,
+        _ body: ([ViewRow]) async throws -> Void
+    )
         async throws
     {
         var request = SearchRequest(view: view, filter: filter, limit: pageSize)
@@ -168,15 +200,24 @@ extension Call {
     }
 
     /// The row with this key; 404 if there is none.
-    func existingRow(_ view: View, _ key: Key) async throws -> ViewRow {
+    package func existingRow(_ view: View, _ key: Key) async throws -> ViewRow {
         guard let row = try await self.queries({ try await $0.row(view, key: key, consistency: $1) }) else {
-            throw Problem.notFound("Expected a \(view.noun) with key '\(key)', but found none")
+            throw Problem.noRow(view, key)
         }
         return row
     }
 
+    /// Responds with the one row that passes the filters; 404 if there is none.
+    package func item(of view: View, named name: String, where filters: [SearchFilter]) async throws -> Response {
+        let request = SearchRequest(view: view, filter: .all(filters), limit: 1)
+        guard let row = try await self.page(request).rows.first else {
+            throw Problem.notFound("Expected a \(view.noun) \(Problem.quoted(name)), but found none")
+        }
+        return try Response.item(row, view).answering(self)
+    }
+
     /// Answers the row whose key stands in the path.
-    func row(_ view: View, key name: String) async throws -> Response {
+    package func row(_ view: View, key name: String) async throws -> Response {
         let row = try await self.existingRow(view, try self.key(name))
         return try .item(row, view).answering(self)
     }
@@ -184,7 +225,7 @@ extension Call {
 
 extension JSONWriter {
     /// How much a search has found, and where its page stands.
-    mutating func page(_ page: SearchPage, of request: SearchRequest) {
+    package mutating func page(_ page: SearchPage, of request: SearchRequest) {
         self.key("page")
         self.beginObject()
         self.member("totalItems", page.totalItems)
@@ -196,15 +237,15 @@ extension JSONWriter {
 }
 
 /// Writes rows as JSON objects with all documented properties.
-enum RowWriter {
+package enum RowWriter {
     /// What an item has besides the properties of its schema.
-    enum Form {
+    package enum Form {
         /// A variable in a search: `isTruncated`, and its value cut to this many UTF-16 code units.
         case variable(length: Int)
         case other
     }
 
-    static func write(_ row: ViewRow, _ schema: SearchSchema, _ form: Form, to writer: inout JSONWriter) {
+    package static func write(_ row: ViewRow, _ schema: SearchSchema, _ form: Form, to writer: inout JSONWriter) {
         var isTruncated = false
         writer.beginObject()
         for item in schema.items {
@@ -230,7 +271,7 @@ enum RowWriter {
         writer.endObject()
     }
 
-    static func write(_ value: ViewValue, _ type: ViewFieldType, to writer: inout JSONWriter) {
+    package static func write(_ value: ViewValue, _ type: ViewFieldType, to writer: inout JSONWriter) {
         switch (value, type) {
         case (.null, _): writer.null()
         case (.integer(let number), .key): writer.quotedInt(number)

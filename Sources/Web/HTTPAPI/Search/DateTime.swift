@@ -6,7 +6,7 @@ package enum DateTime {
     private static let bounds: ClosedRange<Int64> = -62_167_219_200_000...253_402_300_799_999
 
     /// `YYYY-MM-DDThh:mm:ss.sssZ`; what lies outside of the four-digit years is cut to them.
-    static func text(_ milliseconds: Int64) -> String {
+    package static func text(_ milliseconds: Int64) -> String {
         let milliseconds = max(Self.bounds.lowerBound, min(milliseconds, Self.bounds.upperBound))
         var days = milliseconds / Self.millisecondsOfDay
         var rest = milliseconds % Self.millisecondsOfDay

@@ -1,5 +1,5 @@
 import JSON
-import ProcessEngine
+import StateMachine
 
 /// Reads the condition on one property of a filter: a bare value, or an object of operators that must all hold.
 struct FilterCondition {

@@ -1,9 +1,9 @@
-import ProcessEngine
+package import StateMachine
 
 // Searches over rows that are at hand, such as users and roles. They mean what they mean in the database.
 
 extension SearchRequest {
-    func page(of rows: [ViewRow]) -> SearchPage {
+    package func page(of rows: [ViewRow]) -> SearchPage {
         let fields = self.sort.map(\.field) + [0]
         let isDescending = self.sort.map(\.isDescending) + [self.sort.last?.isDescending ?? false]
         func precedes(_ left: [ViewValue], _ right: [ViewValue]) -> Bool {
@@ -71,7 +71,7 @@ extension SearchFilter {
     }
 
     /// Whether it can be asked of thousands of rows without holding up the thread.
-    var isCheap: Bool { self.weight <= 200 }
+    package var isCheap: Bool { self.weight <= 200 }
 
     private var weight: Int {
         switch self {
@@ -98,5 +98,5 @@ extension ViewValue {
     fileprivate func isSame(as other: ViewValue) -> Bool { !self.precedes(other) && !other.precedes(self) }
 
     /// Null for none.
-    init(text: String?) { self = text.map { .text($0) } ?? .null }
+    package init(text: String?) { self = text.map { .text($0) } ?? .null }
 }

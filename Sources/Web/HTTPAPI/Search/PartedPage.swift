@@ -1,13 +1,13 @@
-import ProcessEngine
+import StateMachine
 
 /// A large page that is read in parts, each a search of its own that goes on where the last one was cut short.
-struct PartedPage {
+package struct PartedPage {
     /// What the rows of one part may weigh, unless it is only one.
-    static let partBytes = 2 << 20
+    package static let partBytes = 2 << 20
     /// The text of a whole page.
-    static let pageBytes = 128 << 20
+    package static let pageBytes = 128 << 20
 
-    static let tooLarge = Problem.invalid(
+    package static let tooLarge = Problem.invalid(
         "Expected a page of at most \(pageBytes >> 20) MiB, but this one has more; ask for fewer rows with 'page.limit'"
     )
 

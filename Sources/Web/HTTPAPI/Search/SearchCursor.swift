@@ -1,4 +1,4 @@
-import ProcessEngine
+import StateMachine
 
 /// The text form of a place in a search result: standard base 64 (clients check its alphabet) of a version byte, a
 /// fingerprint of view and order, and the row's sort values with its key.
@@ -90,10 +90,10 @@ enum SearchCursor {
 }
 
 /// Base 64 (RFC 4648): writes the standard alphabet with padding, reads both alphabets with or without it.
-enum Base64 {
+package enum Base64 {
     private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
-    static func encode(_ bytes: [UInt8]) -> String {
+    package static func encode(_ bytes: [UInt8]) -> String {
         var text: [UInt8] = []
         text.reserveCapacity((bytes.count + 2) / 3 * 4)
         for start in stride(from: 0, to: bytes.count, by: 3) {
@@ -108,7 +108,7 @@ enum Base64 {
         return String(decoding: text, as: UTF8.self)
     }
 
-    static func decode(_ text: String) -> [UInt8]? {
+    package static func decode(_ text: String) -> [UInt8]? {
         var digits = Array(text.utf8)
         while digits.last == UInt8(ascii: "="), digits.count % 4 == 0 || digits.count % 4 == 3 { digits.removeLast() }
         guard digits.count % 4 != 1 else { return nil }

@@ -1,11 +1,11 @@
-import InstalledModules
-import ProcessEngine
+package import StateMachine
+import Synchronization
 
 /// What the documentation says about searching one view: the properties a filter may have, those a result may be
 /// sorted by, and those an item has.
-struct SearchSchema: Sendable {
+package struct SearchSchema: Sendable {
     /// What a filter's property means.
-    enum Rule: Sendable {
+    package enum Rule: Sendable {
         /// A field of the view, by its type.
         case field(Int)
         /// A text field that holds one of the documented words.
@@ -17,8 +17,8 @@ struct SearchSchema: Sendable {
         /// A field of another view's rows of the same process instance. The conditions of one filter on the same view
         /// must hold for the same row.
         case related(View, Int)
-        /// `[{name, value}]`: the process instance has all these variables.
-        case variables
+        /// `[{name, value}]`: the process instance has all these variables, which are rows of the view.
+        case variables(View)
         /// The process instance carries all these tags.
         case tags
         /// The JSON array in this field has the text as an element.
@@ -44,35 +44,18 @@ struct SearchSchema: Sendable {
     let sorts: [(name: String, field: Int?)]
     let items: [(name: String, source: Source)]
 
-    private static let schemas = Dictionary(
-        uniqueKeysWithValues: Catalogue.installed.views.map { ($0, SearchSchema($0)) }
-    )
+    private static let schemas = Mutex<[View: SearchSchema]>([:])
 
-    static func of(_ view: View) -> SearchSchema { self.schemas[view] ?? SearchSchema(view) }
-
-    /// The variables that one user task sees.
-    static let userTaskVariable = SearchSchema(.variable, filters: ["name"])
-
-    /// Element instances that wait for something, whose type has another name there.
-    static let waitState: SearchSchema = {
-        let names = [
-            ("elementInstanceKey", "elementInstanceKey"), ("processInstanceKey", "processInstanceKey"),
-            ("rootProcessInstanceKey", "rootProcessInstanceKey"), ("elementId", "elementId"), ("elementType", "type"),
-        ]
-        let view = View.elementInstance
-        let fields = names.map { (name: $0.0, position: view.position($0.1)) }
-        var filters: [(name: String, rule: Rule)] = []
-        for (name, position) in fields {
-            let words = view.fields[position].documentedWords
-            filters.append((name, words.map { .words(position, $0) } ?? .field(position)))
+    package static func of(_ view: View) -> SearchSchema {
+        self.schemas.withLock { schemas in
+            if let known = schemas[view] { return known }
+            let schema = SearchSchema(view)
+            schemas[view] = schema
+            return schema
         }
-        filters.append(("waitStateType", .ofRoute))
-        var sorts: [(name: String, field: Int?)] = []
-        for (name, position) in fields.dropLast() { sorts.append((name, position)) }
-        return SearchSchema(view: view, filters: filters, sorts: sorts)
-    }()
+    }
 
-    private init(view: View, filters: [(name: String, rule: Rule)], sorts: [(name: String, field: Int?)]) {
+    package init(view: View, filters: [(name: String, rule: Rule)], sorts: [(name: String, field: Int?)]) {
         self.view = view
         self.filters = filters
         self.sorts = sorts
@@ -80,7 +63,7 @@ struct SearchSchema: Sendable {
     }
 
     /// - Parameter names: the only properties that a filter may have; nil for all of the view.
-    private init(_ view: View, filters names: [String]? = nil) {
+    package init(_ view: View, filters names: [String]? = nil) {
         self.view = view
         var filters: [(name: String, rule: Rule)] = []
         for (position, field) in view.fields.enumerated() where field.uses.contains(.filter) {
@@ -103,7 +86,7 @@ extension SearchSchema.Rule {
         case .absent(let type): self = .absent(type)
         case .constant(let word, let words): self = .constant(word, words: words)
         case .related(let other, let field): self = .related(other, other.position(field))
-        case .variables: self = .variables
+        case .variables(let other): self = .variables(other)
         case .tags: self = .tags
         case .listMember(let field): self = .listMember(view.position(field))
         case .unsupported: self = .unsupported
@@ -122,5 +105,16 @@ extension SearchSchema.Source {
 }
 
 extension ViewValue {
-    static func key(_ key: Key) -> ViewValue { .integer(key.rawValue) }
+    package static func key(_ key: Key) -> ViewValue { .integer(key.rawValue) }
+}
+
+extension View {
+    package func equals(_ field: String, _ value: ViewValue) -> SearchFilter {
+        .compare(field: self.position(field), .equal, values: [value])
+    }
+}
+
+extension View {
+    /// Whether a search shortens long values, as it does those of variables.
+    var truncatesValues: Bool { self.fields.contains { $0.type == .serializedJSON } }
 }

@@ -1,8 +1,8 @@
 import JSON
-import ProcessEngine
+package import StateMachine
 
 /// Turns the body of a search into what the query gateway understands, refusing whatever is not documented.
-struct SearchTranslator {
+package struct SearchTranslator {
     static let defaultLimit = 100
     private static let pageLimits: ClosedRange<Int64> = 1...10_000
     private static let offsetLimit = Int64(Int32.max)
@@ -19,7 +19,7 @@ struct SearchTranslator {
     /// - Parameters:
     ///   - body: empty, or a JSON object.
     ///   - within: what holds for all items, whatever the filter says.
-    static func request(
+    package static func request(
         _ body: [UInt8],
         schema: SearchSchema,
         within: SearchFilter? = nil
@@ -42,7 +42,8 @@ struct SearchTranslator {
     }
 
     /// The words that pass the condition on one property of a filter; all of them if there is no condition.
-    static func words(_ words: [String], passing name: String, in body: [UInt8], schema: SearchSchema) throws(Problem)
+    package static func words(_ words: [String], passing name: String, in body: [UInt8], schema: SearchSchema)
+        throws(Problem)
         -> [String]
     {
         guard !body.isEmpty, let value = try Self.parse(body).objectValue?["filter"]?.objectValue?[name] else {
@@ -162,7 +163,8 @@ extension SearchTranslator {
             return try self.onAbsent(value, FilterCondition(name: name, type: type, isNullable: true))
         case .constant(let word, let words):
             return try self.onConstant(word, value, name: name, words: words)
-        case .variables: return try self.variables(value, name)
+        case .variables(let view):
+            return try self.variables(value, in: view, name)
         case .tags: return try self.tags(value, name)
         case .listMember(let field): return try self.listMember(value, field, name)
         case .ofRoute: return []
@@ -226,12 +228,13 @@ extension SearchTranslator {
     }
 
     /// `[{name, value}]`, where the value is compared as serialised JSON.
-    private mutating func variables(_ value: JSONValue, _ name: String) throws(Problem) -> [SearchFilter] {
+    private mutating func variables(_ value: JSONValue, in view: View, _ name: String) throws(Problem) -> [SearchFilter]
+    {
         guard let elements = value.arrayValue else {
             throw .invalid("Expected an array of objects for '\(name)', but got \(value.kindName)")
         }
-        let nameField = View.variable.position("name")
-        let valueField = View.variable.position("value")
+        let nameField = view.position("name")
+        let valueField = view.position("value")
         var filters: [SearchFilter] = []
         for (position, element) in elements.enumerated() {
             let path = "\(name)[\(position)]"
@@ -245,9 +248,9 @@ extension SearchTranslator {
                 throw .invalid("Expected a string or operators for '\(path).value', but got none")
             }
             let isNamed = SearchFilter.compare(field: nameField, .equal, values: [.text(variable)])
-            let description = View.variable.fields[valueField]
+            let description = view.fields[valueField]
             let comparisons = try self.compare(expected, description, valueField, path + ".value")
-            filters.append(.related(.variable, .all([isNamed] + comparisons)))
+            filters.append(.related(view, .all([isNamed] + comparisons)))
         }
         return filters
     }

@@ -1,6 +1,5 @@
 import Authentication
 import Gateway
-import Identity
 import Logging
 import NIOCore
 import NIOHTTP1
@@ -13,7 +12,7 @@ final class APIResponder: Sendable {
     /// Nil for a server whose event loops do not poll for answers.
     let arrivals: AnswerWatch.Arrivals?
     /// By the position of the route.
-    private let audited: [AuditedRoute]
+    private let auditors: [Gate.Auditor]
     private let addressRates = RateLimiter()
 
     init(table: RouteTable, backend: Backend, logger: Logger) {
@@ -21,7 +20,7 @@ final class APIResponder: Sendable {
         self.backend = backend
         self.logger = logger
         self.arrivals = backend.configuration.pollsForAnswers ? AnswerWatch.Arrivals() : nil
-        self.audited = backend.gate == nil ? [] : table.routes.map { AuditedRoute($0) }
+        self.auditors = backend.gate.map { table.routes.map($0.auditor) } ?? []
     }
 
     /// Marks what was read from a state that may be wrong.
@@ -41,8 +40,8 @@ final class APIResponder: Sendable {
         var limits = self.backend.configuration.limits
         if case .found(let route, _) = match {
             use = self.table.routes[route].body
-            if use == .event { limits.jsonBodyBytes = WebhookRoutes.bodyBytes }
-            if use == .json, case .open? = self.table.routes[route].need { limits.jsonBodyBytes = Self.openBodyBytes }
+            if use == .event { limits.jsonBodyBytes = BodyUse.eventBytes }
+            if use == .json, case .open = self.table.routes[route].need { limits.jsonBodyBytes = Self.openBodyBytes }
         }
         return Target(
             path: path,
@@ -64,8 +63,8 @@ final class APIResponder: Sendable {
         case .found(let route, let parameter):
             position = route
             var call = Call(request: request, backend: self.backend, parameter: parameter, client: client)
-            if let gate = self.backend.gate {
-                response = await self.response(to: call, at: route, through: gate)
+            if self.backend.gate != nil {
+                response = await self.auditedResponse(to: call, at: route)
             } else {
                 response = await self.response(to: &call, at: route)
             }
@@ -118,20 +117,18 @@ final class APIResponder: Sendable {
         return response
     }
 
-    /// Health checks are not counted: a proxy sends them from the same address as everybody's requests.
     private func checkRate(of peer: Peer, at position: Int) throws(Problem) {
         guard let rate = self.backend.configuration.limits.addressRate,
-            !OperationRoutes.healthPaths.contains(self.table.routes[position].pattern),
+            self.table.routes[position].isRateLimited,
             !self.addressRates.admits(peer.network, rate: rate)
         else { return }
         throw .tooMany("Expected at most \(rate) requests a second from the address \(peer.address), but got more")
     }
 
     /// On a server with login: the same, with its entry in the audit log.
-    private func response(to call: Call, at position: Int, through gate: Gatekeeper) async -> Response {
-        let (note, audited) = (AuditNote(), self.audited[position])
+    private func auditedResponse(to call: Call, at position: Int) async -> Response {
         var call = call
-        call.note = note
+        call.note = AuditNote()
         // The entry is about the call as it came.
         var admitted = call
         var response = await self.response(to: &admitted, at: position)
@@ -140,9 +137,7 @@ final class APIResponder: Sendable {
             let isBrowser = call.request.headers.contains(name: "X-Requested-With")
             response.fields.append(("WWW-Authenticate", isBrowser ? "Bearer" : #"Basic realm="Thalweg", Bearer"#))
         }
-        guard let entry = note.entry(audited, call, status: response.status) else { return response }
-        gate.audit.add(entry, isFolded: audited.isFolded || AuditNote.hasFailed(response.status))
-        if entry.trail == .administration { await gate.audit.settle() }
+        await self.auditors[position](call, response.status)
         return response
     }
 
@@ -153,7 +148,7 @@ final class APIResponder: Sendable {
             try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
             if let gate = self.backend.gate {
-                call.caller = try await gate.admit(call, to: self.table.routes[position].need ?? .administrator)
+                call.caller = try await gate.admit(call, to: self.table.routes[position].need)
             }
             // Who ignores the body has no need of its rest.
             if let refusal = call.request.refusal, call.request.target.keepsBody { throw refusal }

@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 import Synchronization
 
 /// Carries a body from its connection to an operation that reads it while it arrives (decision 174). The connection
@@ -69,8 +69,12 @@ final class BodyPipe: Sendable {
 }
 
 /// The body of an answer that is read while it goes out.
-struct Download: Sendable {
+package struct Download: Sendable {
     let byteCount: Int64
     /// Writes all of it; each write returns when the client has taken the piece.
-    let send: @Sendable (_ write: (ByteBuffer) async throws -> Void) async throws -> Void
+    let send: Sender
+
+    package typealias Sender = @Sendable (_ write: (ByteBuffer) async throws -> Void) async throws -> Void
+
+    package init(byteCount: Int64, send: @escaping Sender) { (self.byteCount, self.send) = (byteCount, send) }
 }

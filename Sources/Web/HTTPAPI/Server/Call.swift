@@ -1,70 +1,19 @@
-import Authentication
-import Gateway
+package import Gateway
 import JSON
-import Outcomes
-import ProcessEngine
-
-/// What every operation needs besides the request.
-final class Backend: Sendable {
-    let commands: any CommandGateway
-    let queries: any QueryGateway
-    let status: any StatusGateway
-    let health: (any HealthGateway)?
-    let administration: any ClusterAdministration
-    let identities: (any IdentityGateway)?
-    /// Nil for a server without login.
-    let gate: Gatekeeper?
-    let console: ConsoleServices
-    let secrets: SecretChecker
-    let configuration: HTTPAPIConfiguration
-    let metrics: HTTPMetrics
-    let usage: UsageMeter
-    let rooms: BodyRooms
-    let spool: Spool?
-
-    init(
-        commands: any CommandGateway,
-        queries: any QueryGateway,
-        status: any StatusGateway,
-        health: (any HealthGateway)?,
-        administration: any ClusterAdministration,
-        identities: (any IdentityGateway)?,
-        gate: Gatekeeper?,
-        console: ConsoleServices = ConsoleServices(),
-        configuration: HTTPAPIConfiguration,
-        metrics: HTTPMetrics
-    ) {
-        self.commands = commands
-        self.queries = queries
-        self.status = status
-        self.health = health
-        self.administration = administration
-        self.identities = identities
-        self.gate = gate
-        self.console = console
-        self.secrets = gate?.secrets ?? SecretChecker()
-        self.configuration = configuration
-        self.metrics = metrics
-        self.usage = UsageMeter { try await queries.usage(of: $0) }
-        self.rooms = BodyRooms(configuration.limits, hasLogin: gate != nil)
-        let limits = configuration.limits
-        self.spool = configuration.spoolPath.map {
-            Spool(path: $0, byteLimit: limits.spoolBytes, timeLimit: limits.commandTimeout)
-        }
-    }
-}
+package import Outcomes
+package import StateMachine
 
 /// One request on its way through an operation.
-struct Call: Sendable {
-    var request: Request
-    let backend: Backend
+package struct Call: Sendable {
+    package var request: Request
+    package let backend: Backend
     /// The path's segment that stands for a parameter; empty if there is none.
-    let parameter: Substring
+    package let parameter: Substring
     let client: ClientPresence
     /// Nil on a server without login, and for a route that is open to everybody.
-    var caller: Caller?
+    package var caller: (any Caller)?
     /// Nil on a server without login.
-    var note: AuditNote?
+    package var note: AuditNote?
     /// See `narrowed(to:)`.
     var itemPermission: Permission?
     /// See `seeingAll`.
@@ -72,13 +21,22 @@ struct Call: Sendable {
 
     private static let keyLengthLimit = 25
 
-    var limits: HTTPAPIConfiguration.Limits { self.backend.configuration.limits }
+    package var limits: HTTPAPIConfiguration.Limits { self.backend.configuration.limits }
+
+    package var services: Services { self.backend.configuration.services }
+    package var peer: Peer { self.client.peer }
+
+    /// Counts the request as a long wait for as long as the result lives.
+    package func beginWait() throws(Problem) -> any Sendable {
+        guard let wait = self.client.seat.beginWait() else { throw .tooManyWaits }
+        return wait
+    }
 
     /// The key in the path.
-    func key(_ name: String) throws(Problem) -> Key { try Call.key(self.parameter, name: name) }
+    package func key(_ name: String) throws(Problem) -> Key { try Call.key(self.parameter, name: name) }
 
     /// Reads a key: `^-?[0-9]+$`, at most 25 characters, and of 64 bits.
-    static func key(_ text: some StringProtocol, name: String) throws(Problem) -> Key {
+    package static func key(_ text: some StringProtocol, name: String) throws(Problem) -> Key {
         let digits = text.utf8.first == UInt8(ascii: "-") ? text.utf8.dropFirst() : text.utf8[...]
         let isNumber = !digits.isEmpty && digits.allSatisfy { $0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9") }
         guard isNumber, text.utf8.count <= Self.keyLengthLimit, let number = Int64(text) else {
@@ -87,57 +45,13 @@ struct Call: Sendable {
         return Key(rawValue: number)
     }
 
-    /// The value of a boolean query parameter.
-    func flag(_ name: String, default standard: Bool) throws(Problem) -> Bool {
-        switch self.queryValue(name) {
-        case nil: return standard
-        case "true": return true
-        case "false": return false
-        case .some(let other):
-            let found = Problem.quoted(other)
-            throw .invalid("Expected 'true' or 'false' for the query parameter '\(name)', but got \(found)")
-        }
-    }
-
-    /// What the query parameter `consistency` asks for: with `stale` this node answers from what it has.
-    func consistency() throws(Problem) -> ReadConsistency {
-        switch self.queryValue("consistency") {
-        case nil, "linearizable": return .linearizable
-        case "stale": return .stale
-        case .some(let other):
-            let found = Problem.quoted(other)
-            throw .invalid(
-                "Expected 'linearizable' or 'stale' for the query parameter 'consistency', but got \(found)"
-            )
-        }
-    }
-
-    /// Refuses query parameters that the operation does not have: who sends one relies on it.
-    func checkQuery(_ known: [String]) throws(Problem) {
-        for pair in self.request.target.query.split(separator: "&") {
-            let name = pair.prefix { $0 != "=" }
-            if known.contains(where: { $0 == name }) { continue }
-            let names = known.map { "'\($0)'" }.joined(separator: " or ")
-            let expected = known.isEmpty ? "no query parameters" : "no query parameters but \(names)"
-            throw .invalid("Expected \(expected), but got \(Problem.quoted(name))")
-        }
-    }
-
-    /// The first value of a query parameter, as written; empty if it has none, nil if it is not there.
-    func queryValue(_ name: String) -> Substring? {
-        for pair in self.request.target.query.split(separator: "&") {
-            let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            if parts.first == name[...] { return parts.count == 2 ? parts[1] : "" }
-        }
-        return nil
-    }
 }
 
 // MARK: - Body
 
 extension Call {
     /// The body of a request that carries JSON.
-    func jsonBody() throws(Problem) -> [UInt8] {
+    package func jsonBody() throws(Problem) -> [UInt8] {
         let contentType = self.request.header("Content-Type")
         if let contentType, !Self.isJSON(contentType) {
             throw Problem(
@@ -149,14 +63,14 @@ extension Call {
         return self.request.body
     }
 
-    static func isJSON(_ contentType: String) -> Bool {
+    package static func isJSON(_ contentType: String) -> Bool {
         if contentType == "application/json" { return true }
         let type = contentType.prefix { $0 != ";" }.lowercased().filter { $0 != " " }
         return type == "application/json" || type.hasSuffix("+json")
     }
 
     /// The members of a JSON object in the body; an empty body is an empty object unless `isRequired`.
-    func object(allowed: [String], isRequired: Bool = true) throws(Problem) -> RequestObject {
+    package func object(allowed: [String], isRequired: Bool = true) throws(Problem) -> RequestObject {
         let bytes = try self.jsonBody()
         if bytes.isEmpty, !isRequired { return .empty }
         return try RequestObject(bytes, allowed: allowed, depth: self.limits.jsonDepth)
@@ -170,7 +84,7 @@ extension Call {
     private static let idempotencyKeyLimit = 256
 
     /// How a command without any wait of its own is sent.
-    func options() throws(Problem) -> RequestOptions {
+    package func options() throws(Problem) -> RequestOptions {
         var options = RequestOptions(timeout: self.limits.commandTimeout)
         guard let key = self.request.header("Idempotency-Key") else { return options }
         guard !key.isEmpty, key.utf8.count <= Self.idempotencyKeyLimit else {
@@ -183,22 +97,39 @@ extension Call {
     }
 
     /// Sends a command and returns its answer, which is no rejection.
-    func submit(_ command: Command) async throws(Problem) -> Answer {
+    package func submit(_ command: Command) async throws(Problem) -> Answer {
         let options = try self.options()
         let outcome = await self.backend.commands.submit(self.signed(command), options: options)
         let answer = try Self.answer(outcome, command.name)
-        self.note?.set(answer, to: command)
+        if case .made(let key, let tenantID) = answer { self.note?.set(created: key, tenantID: tenantID) }
         return answer
     }
 
     /// Sends another command of the same request. The client's key names the first one alone.
-    func submitFurther(_ command: Command) async throws(Problem) -> Answer {
+    package func submitFurther(_ command: Command) async throws(Problem) -> Answer {
         let options = RequestOptions(timeout: self.limits.commandTimeout)
         return try Self.answer(await self.backend.commands.submit(self.signed(command), options: options), command.name)
     }
 
+    /// Sends a command that only nodes may send, once the caller's right is checked. The answer may be a rejection.
+    package func submitAsNode(_ command: any CommandKind) async throws(Problem) -> Answer {
+        let options = RequestOptions(timeout: self.limits.commandTimeout)
+        return try Self.answer(await self.backend.commands.submit(Command(command), options: options))
+    }
+
+    /// Says in the API's words why a node has not answered.
+    package static func asking<Value>(_ node: UInt64, _ ask: () async throws -> Value) async throws -> Value {
+        do {
+            return try await ask()
+        } catch InspectionFailure.noMember {
+            throw Problem.notFound("Expected a member of this cluster, but node \(node) is none")
+        } catch InspectionFailure.unreachable(let reason) {
+            throw Problem(status: 502, title: "BAD_GATEWAY", detail: "Node \(node) does not answer: \(reason).")
+        }
+    }
+
     /// Sends a command that may wait long; the wait ends when the client goes away.
-    func submitWaiting(
+    package func submitWaiting(
         _ command: Command,
         options: RequestOptions
     ) async throws(Problem) -> Answer {
@@ -207,15 +138,15 @@ extension Call {
     }
 
     /// The same, where `outcome` sends the command.
-    func wait(
+    package func wait(
         for command: Command,
         _ outcome: @escaping @Sendable () async -> RequestOutcome
     ) async throws(Problem) -> Answer {
-        guard let leave = self.client.seat.beginWait() else { throw .tooManyWaits }
+        let leave = try self.beginWait()
         defer { withExtendedLifetime(leave) {} }
         let outcome: RequestOutcome? = await self.client.whilePresent {
-            guard let caller, let gate = self.backend.gate else { return await outcome() }
-            return await gate.whileAdmitted(caller, outcome)
+            guard let caller else { return await outcome() }
+            return await caller.whileAdmitted(outcome)
         }
         if case .unknown(_, let instance?)? = outcome { self.note?.set(entity: instance.description) }
         guard let outcome else {
@@ -226,18 +157,18 @@ extension Call {
             )
         }
         let answer = try Self.answer(outcome, command.name)
-        self.note?.set(answer, to: command)
+        if case .made(let key, let tenantID) = answer { self.note?.set(created: key, tenantID: tenantID) }
         return answer
     }
 
     /// Sends a command whose answer says nothing but that it is done.
-    func perform(_ command: Command) async throws(Problem) -> Response {
+    package func perform(_ command: Command) async throws(Problem) -> Response {
         guard case .done = try await self.submit(command) else { throw Self.unexpectedAnswer(command.name) }
         return .done()
     }
 
     /// Sends a command that makes something; the answer says what key it has.
-    func make(_ command: Command, keyName: String) async throws(Problem) -> Response {
+    package func make(_ command: Command, keyName: String) async throws(Problem) -> Response {
         guard case .made(let key, let tenantID) = try await self.submit(command) else {
             throw Self.unexpectedAnswer(command.name)
         }
@@ -249,7 +180,7 @@ extension Call {
         return .json(writer)
     }
 
-    static func unexpectedAnswer(_ name: String) -> Problem {
+    package static func unexpectedAnswer(_ name: String) -> Problem {
         Problem(
             status: 500,
             title: "INTERNAL_SERVER_ERROR",
@@ -264,7 +195,7 @@ extension Call {
     }
 
     /// The engine's answer, or why there is none.
-    static func answer(_ outcome: RequestOutcome) throws(Problem) -> Answer {
+    package static func answer(_ outcome: RequestOutcome) throws(Problem) -> Answer {
         switch outcome {
         case .answered(let answer): return answer
         case .refused(let reason), .misdirected(let reason):
@@ -277,7 +208,7 @@ extension Call {
     }
 
     /// What was asked for may have happened; with an instance, it has, and only its end is not told.
-    static func deadlineExceeded(_ reason: String, _ instance: Key?) -> Problem {
+    package static func deadlineExceeded(_ reason: String, _ instance: Key?) -> Problem {
         guard let instance else { return Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: reason) }
         let detail = """
             Expected the result of process instance \(instance), which was created, but \(reason); \
@@ -286,7 +217,7 @@ extension Call {
         return Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: detail, processInstanceKey: instance)
     }
 
-    static func rejected(_ rejection: Rejection, _ name: String) -> Problem {
+    package static func rejected(_ rejection: Rejection, _ name: String) -> Problem {
         let code = rejection.code.name
         return Problem(
             status: Self.status(of: rejection.code),

@@ -1,14 +1,14 @@
-import Authentication
+package import Authentication
 import NIOCore
 import Synchronization
 
 /// The other end of a connection. The streams of an HTTP/2 connection share it.
-final class Peer: Sendable {
-    let proof = ConnectionProof()
+package final class Peer: Sendable {
+    package let proof = ConnectionProof()
     /// The IP address.
-    let address: String
+    package let address: String
     /// What limits are counted by: the address, or for IPv6 its first half, which one customer has all of.
-    let network: String
+    package let network: String
     private let wasAdmitted = Atomic(false)
 
     init(_ socketAddress: SocketAddress?) {
@@ -24,5 +24,5 @@ final class Peer: Sendable {
     /// Whether a request on this connection has had valid credentials.
     var isKnown: Bool { self.wasAdmitted.load(ordering: .relaxed) }
 
-    func noteAdmitted() { self.wasAdmitted.store(true, ordering: .relaxed) }
+    package func noteAdmitted() { self.wasAdmitted.store(true, ordering: .relaxed) }
 }

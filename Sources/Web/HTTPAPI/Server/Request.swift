@@ -1,9 +1,9 @@
-import NIOHTTP1
+package import NIOHTTP1
 
 /// Where a request goes to; known as soon as its head has come.
-struct Target: Sendable {
+package struct Target: Sendable {
     /// Without the query.
-    let path: Substring
+    package let path: Substring
     /// Everything behind the question mark.
     let query: Substring
     let match: RouteTable.Match
@@ -16,21 +16,23 @@ struct Target: Sendable {
 }
 
 /// A request that has come completely, or as far as it was read.
-struct Request: Sendable {
-    let method: HTTPMethod
-    let target: Target
-    let headers: HTTPHeaders
+package struct Request: Sendable {
+    package let method: HTTPMethod
+    package let target: Target
+    package let headers: HTTPHeaders
     var content: IncomingBody
     /// Why the rest of the body was not read; nil if it is complete.
     let refusal: Problem?
     /// In the place of `content`, for a body that is still coming.
     var pipe: BodyPipe?
 
+    package var isStreamed: Bool { self.pipe != nil }
+
     /// All of it, once an operation has the request.
-    var body: [UInt8] { self.content.bytes }
+    package var body: [UInt8] { self.content.bytes }
 
     /// A header field's value; several fields of one name are one list (RFC 9110, section 5.3). Nil if there is none.
-    func header(_ name: String) -> String? {
+    package func header(_ name: String) -> String? {
         let values = self.headers[name]
         return values.count > 1 ? values.joined(separator: ", ") : values.first
     }

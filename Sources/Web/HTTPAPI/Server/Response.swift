@@ -1,25 +1,39 @@
-import NIOCore
+package import NIOCore
 import NIOHTTP1
 
 /// What a client is answered. Date, server, length and the connection's fields are added when it is written.
-struct Response: Sendable {
+package struct Response: Sendable {
     /// Bytes of a body that is copied behind its head.
     static let copiedBytes = 16 << 10
 
-    var status: Int
+    package var status: Int
     /// Nil if there is no body.
-    var contentType: String?
+    package var contentType: String?
     /// Further header fields. Names and values are our own: nothing a client sent may stand here.
-    var fields: [(name: String, value: String)] = []
-    var body: ByteBuffer?
+    package var fields: [(name: String, value: String)] = []
+    package var body: ByteBuffer?
     /// In place of a body: one that is too large to be in memory.
     var spooled: SpooledBody?
     /// In place of a body: writes one piece by piece, until it returns or its task is cancelled.
     var feed: (@Sendable (_ write: @Sendable (String) -> Void) async -> Void)?
     /// In place of a body, too.
-    var download: Download?
+    package var download: Download?
     /// Keeps the room of a large body until it is written.
     var share: BodyRoom.Share?
+
+    package init(
+        status: Int,
+        contentType: String? = nil,
+        fields: [(name: String, value: String)] = [],
+        body: ByteBuffer? = nil,
+        spooled: SpooledBody? = nil
+    ) {
+        self.status = status
+        self.contentType = contentType
+        self.fields = fields
+        self.body = body
+        self.spooled = spooled
+    }
 
     /// The head as it goes to the client.
     ///

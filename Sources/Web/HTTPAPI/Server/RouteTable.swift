@@ -1,59 +1,5 @@
 import NIOHTTP1
 
-/// What an operation does with its request's body.
-enum BodyUse: Sendable {
-    case json
-    case multipart
-    /// What a webhook brings: of any type, and from strangers.
-    case event
-    /// Of any type and size: the operation reads it with a `BodyReader`, and bounds it.
-    case stream
-    /// It is dropped.
-    case ignored
-}
-
-/// One operation of the API.
-struct Route: Sendable {
-    /// Turns a request into a response; a thrown `Problem` is rendered by the caller.
-    typealias Handler = @Sendable (Call) async throws -> Response
-
-    let method: HTTPMethod
-    /// Segments in braces stand for any one segment.
-    let pattern: String
-    let body: BodyUse
-    /// Names that the query of the request's target may have; nil lets any pass.
-    let queryParameters: [String]?
-    /// Whether it changes nothing, so that it can be asked again.
-    let isRead: Bool
-    /// Whether the answer shows what is in the state.
-    let readsState: Bool
-    let handler: Handler
-    /// What a server with login asks of callers; see `RouteNeed`.
-    var need: RouteNeed?
-    /// What the description of the API says of it; see `RouteManual`.
-    var manual: RouteManual?
-
-    /// - Parameters:
-    ///   - body: nil if the method says it.
-    ///   - query: names of query parameters beside those that all operations of its kind have.
-    init(
-        _ method: HTTPMethod,
-        _ pattern: String,
-        body: BodyUse? = nil,
-        query: [String] = [],
-        _ handler: @escaping Handler
-    ) {
-        self.method = method
-        self.pattern = pattern
-        let isRead = method == .GET || pattern.hasSuffix("/search")
-        self.isRead = isRead
-        self.readsState = isRead && pattern.hasPrefix("/v2/")
-        self.queryParameters = pattern.hasPrefix("/v2/") ? (isRead ? ["consistency"] : []) + query : nil
-        self.body = body ?? (method == .GET || method == .DELETE ? .ignored : .json)
-        self.handler = handler
-    }
-}
-
 /// Finds the route of a request: a tree over the segments of paths, where a written-out segment wins over a parameter.
 struct RouteTable: Sendable {
     enum Match {

@@ -2,7 +2,7 @@ import NIOCore
 import NIOPosix
 
 /// A large answer that is put together in the spool. What the spool does not take stays in memory, while there is room.
-struct SpooledBody: Sendable {
+package struct SpooledBody: Sendable {
     /// At most one block of the answer.
     enum Piece: Sendable {
         case spooled(Spool.Block)
@@ -29,12 +29,12 @@ struct SpooledBody: Sendable {
         self.share = BodyRoom.Share(of: room)
     }
 
-    var isEmpty: Bool { self.count == 0 }
+    package var isEmpty: Bool { self.count == 0 }
 
     /// Adds text at the end, or at the beginning.
     ///
     /// - Throws: `Problem` (503) if there is room neither in the spool nor in memory.
-    mutating func add(_ text: [UInt8], inFront: Bool) async throws(Problem) {
+    package mutating func add(_ text: [UInt8], inFront: Bool) async throws(Problem) {
         var bytes = ByteBuffer(bytes: text)
         let loop = MultiThreadedEventLoopGroup.singleton.any()
         var added = (try? await self.spool?.store(bytes, countedBy: nil, on: loop).get())?.map(Piece.spooled) ?? []

@@ -1,9 +1,9 @@
 import Synchronization
 
 /// Counts the open event streams of a node, so that there are not too many, and nobody takes all of them.
-final class StreamSeats: Sendable {
+package final class StreamSeats: Sendable {
     /// Is free again when nobody holds it any more.
-    final class Seat: Sendable {
+    package final class Seat: Sendable {
         private let seats: StreamSeats
         private let holder: String?
 
@@ -26,7 +26,7 @@ final class StreamSeats: Sendable {
 
     /// - Parameter holder: nil on a server without login.
     /// - Throws: `Problem` (429).
-    func take(for holder: String?) throws -> Seat {
+    package func take(for holder: String?) throws -> Seat {
         try self.holders.withLock { holders in
             guard holders.count < Self.limit,
                 holder == nil || holders.count(where: { $0 == holder }) < Self.limitPerCaller

@@ -1,0 +1,49 @@
+import HTTPAPI
+import JSON
+import ProcessEngine
+
+/// Properties that several requests about processes have.
+extension RequestObject {
+    private static let businessIDLengthLimit = 256
+
+    func variables(_ name: String = "variables", isRequired: Bool = false) throws(Problem) -> VariableDocument {
+        VariableDocument(
+            try self.namedValues(name, isRequired: isRequired).map { .init(name: $0.name, value: $0.value) }
+        )
+    }
+
+    /// 1 to 256 characters; nil if absent.
+    func businessID(_ name: String = "businessId") throws(Problem) -> String? {
+        guard let text = try self.string(name) else { return nil }
+        guard (1...Self.businessIDLengthLimit).contains(text.unicodeScalars.count) else {
+            throw .invalid(
+                "Expected 1 to \(Self.businessIDLengthLimit) characters for '\(name)', "
+                    + "but got \(text.unicodeScalars.count)"
+            )
+        }
+        return text
+    }
+
+    /// Checked and dropped: operations cannot be referred to yet.
+    func checkOperationReference() throws(Problem) {
+        _ = try self.integer("operationReference", in: 1...Int64.max)
+    }
+}
+
+extension Shape {
+    /// What every change may carry.
+    static let operationReference: Shape = ["operationReference?": .integer(from: 1)]
+    static let payload: Shape = ["variables?": .variables, "tenantId?": .tenant]
+}
+
+extension JSONWriter {
+    /// Variables as one object, each value as it was written.
+    mutating func variables(_ document: VariableDocument) {
+        self.beginObject()
+        for entry in document.entries {
+            self.key(entry.name)
+            self.raw(entry.value)
+        }
+        self.endObject()
+    }
+}

@@ -1,0 +1,38 @@
+package import StateMachine
+import Synchronization
+
+/// Collects the facts for a request's audit log entry while the request is handled.
+package final class AuditNote: Sendable {
+    package struct Facts: Sendable {
+        package var access: Access?
+        package var actorID: String?
+        package var isClient = false
+        package var entity: String?
+        package var related: String?
+        package var tenantID: String?
+    }
+
+    private let state = Mutex(Facts())
+
+    package var facts: Facts { self.state.withLock { $0 } }
+
+    package func set(_ access: Access, isClient: Bool) {
+        self.state.withLock { $0 = Facts(access: access, actorID: access.subject, isClient: isClient) }
+    }
+
+    /// For a request with a valid signature, which takes the place of a login.
+    package func set(webhook name: String, tenantID: String) {
+        self.state.withLock { $0 = Facts(actorID: "webhook:\(name)", isClient: true, tenantID: tenantID) }
+    }
+
+    /// For a user who has just logged in.
+    package func set(actor: String) { self.state.withLock { $0.actorID = actor } }
+    package func set(entity: String) { self.state.withLock { $0.entity = entity } }
+    package func set(related: String) { self.state.withLock { $0.related = related } }
+    package func set(tenantID: String) { self.state.withLock { $0.tenantID = tenantID } }
+
+    /// What the request has created. `Call.submit` notes this itself for `Answer.made`.
+    package func set(created key: Key, tenantID: String?) {
+        self.state.withLock { ($0.entity, $0.tenantID) = (key.description, tenantID) }
+    }
+}

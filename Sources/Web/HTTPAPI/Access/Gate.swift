@@ -1,0 +1,53 @@
+package import StateMachine
+
+/// Authenticates callers, enforces their quotas and keeps the audit log. A server without login has none.
+package protocol Gate: AnyObject, Sendable {
+    /// Logs a finished request, given the status of its response.
+    typealias Auditor = @Sendable (Call, _ status: Int) async -> Void
+
+    /// Whether tenants are isolated from each other.
+    var hasTenants: Bool { get }
+
+    /// - Returns: nil for a route that is open to everybody.
+    /// - Throws: `Problem`: 401, 403, 429 or 503.
+    func admit(_ call: Call, to need: RouteNeed) async throws -> (any Caller)?
+
+    /// Called once for each route, when the server starts.
+    func auditor(for route: Route) -> Auditor
+
+    /// Counts a request against a tenant's requests per second. `admit` does so for callers who log in.
+    func chargeRequest(to tenantID: String) throws(Problem)
+
+    /// Rejects new work for a tenant that has reached its quota of instances or bytes.
+    func checkRoom(in tenantID: String, startsInstance: Bool, bytes: Int64, for call: Call) async throws(Problem)
+}
+
+/// The sender of a request, as a gate has admitted them.
+package protocol Caller: AnyObject, Sendable {
+    var access: Access { get }
+
+    /// Whether the caller still has all the permissions that they were admitted with.
+    func isStillAdmitted() async -> Bool
+}
+
+extension Caller {
+    /// Runs a long wait, and cancels it soon after the caller loses a permission.
+    ///
+    /// - Returns: nil if that has happened.
+    func whileAdmitted<Value: Sendable>(_ body: @escaping @Sendable () async -> Value) async -> Value? {
+        let value = await withTaskGroup(of: Value?.self) { tasks -> Value? in
+            tasks.addTask { await body() }
+            tasks.addTask {
+                while (try? await Task.sleep(for: .milliseconds(500))) != nil, await self.isStillAdmitted() {}
+                return nil
+            }
+            var result: Value?
+            for await value in tasks {
+                result = result ?? value
+                tasks.cancelAll()
+            }
+            return result
+        }
+        return await self.isStillAdmitted() ? value : nil
+    }
+}

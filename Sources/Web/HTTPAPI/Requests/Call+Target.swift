@@ -1,0 +1,103 @@
+package import Gateway
+import NIOHTTP1
+import StateMachine
+
+/// The path and the query of a request.
+extension Call {
+    /// The value of a boolean query parameter.
+    package func flag(_ name: String, default standard: Bool) throws(Problem) -> Bool {
+        switch self.queryValue(name) {
+        case nil: return standard
+        case "true": return true
+        case "false": return false
+        case .some(let other):
+            let found = Problem.quoted(other)
+            throw .invalid("Expected 'true' or 'false' for the query parameter '\(name)', but got \(found)")
+        }
+    }
+
+    /// What the query parameter `consistency` asks for: with `stale` this node answers from what it has.
+    package func consistency() throws(Problem) -> ReadConsistency {
+        switch self.queryValue("consistency") {
+        case nil, "linearizable": return .linearizable
+        case "stale": return .stale
+        case .some(let other):
+            let found = Problem.quoted(other)
+            throw .invalid(
+                "Expected 'linearizable' or 'stale' for the query parameter 'consistency', but got \(found)"
+            )
+        }
+    }
+
+    /// Refuses query parameters that the operation does not have: who sends one relies on it.
+    package func checkQuery(_ known: [String]) throws(Problem) {
+        for pair in self.request.target.query.split(separator: "&") {
+            let name = pair.prefix { $0 != "=" }
+            if known.contains(where: { $0 == name }) { continue }
+            let names = known.map { "'\($0)'" }.joined(separator: " or ")
+            let expected = known.isEmpty ? "no query parameters" : "no query parameters but \(names)"
+            throw .invalid("Expected \(expected), but got \(Problem.quoted(name))")
+        }
+    }
+
+    /// The first value of a query parameter, as written; empty if it has none, nil if it is not there.
+    package func queryValue(_ name: String) -> Substring? {
+        for pair in self.request.target.query.split(separator: "&") {
+            let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            if parts.first == name[...] { return parts.count == 2 ? parts[1] : "" }
+        }
+        return nil
+    }
+
+    package func isDryRun() throws(Problem) -> Bool { try self.flag("dryRun", default: false) }
+
+    /// All values of a query parameter, which may be repeated or have several with commas between them.
+    package func queryValues(_ name: String) -> [String] {
+        self.request.target.query.split(separator: "&").filter { $0.hasPrefix(name + "=") }.flatMap { pair in
+            Self.unescaped(pair.dropFirst(name.count + 1).utf8).split(separator: ",", omittingEmptySubsequences: false)
+                .map(String.init)
+        }
+    }
+
+    /// The first value of a query parameter.
+    package func queryText(_ name: String) -> String? { self.queryValue(name).map { Self.unescaped($0.utf8) } }
+
+    package func queryNumber(_ name: String, in bounds: ClosedRange<Int64>) throws(Problem) -> Int64? {
+        guard let text = self.queryText(name) else { return nil }
+        guard let number = Int64(text), bounds.contains(number) else {
+            throw .invalid(
+                "Expected a number from \(bounds.lowerBound) to \(bounds.upperBound) for the query parameter "
+                    + "'\(name)', but got \(Problem.quoted(text))"
+            )
+        }
+        return number
+    }
+
+    /// The tenant of the query. Any other parameter is refused: with a mistyped one the request would go to the default
+    /// tenant.
+    package func queriedTenantID() throws(Problem) -> String {
+        try self.checkQuery(self.request.method == .GET ? ["tenantId", "consistency"] : ["tenantId"])
+        let given = self.queryValues("tenantId")
+        return try self.tenantID(named: given.isEmpty ? defaultTenantID : given.joined(separator: ","))
+    }
+
+    /// The segments of the path, with `%XX` decoded.
+    package var segments: [String] {
+        self.request.target.path.utf8.split(separator: UInt8(ascii: "/")).map(Self.unescaped)
+    }
+
+    /// A part of a request's target, with `%XX` decoded.
+    package static func unescaped(_ part: Substring.UTF8View) -> String {
+        var (rest, bytes) = (part, [UInt8]())
+        while let byte = rest.popFirst() {
+            let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+            guard byte == UInt8(ascii: "%"), digits.count == 2 else {
+                bytes.append(byte)
+                continue
+            }
+            bytes.append(UInt8(digits[0] << 4 | digits[1]))
+            rest = rest.dropFirst(2)
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}
