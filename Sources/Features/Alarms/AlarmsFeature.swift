@@ -1,4 +1,6 @@
 import Alarms
+import CAlarmsConsole
+package import Console
 import FeatureKit
 package import HTTPAPI
 package import StateMachine
@@ -10,4 +12,6 @@ package struct AlarmsFeature: Feature {
     package var module: Module? { .alarms }
 
     package var routes: [Route] { NodeHealthRoutes.routes + AlarmRoutes.routes }
+
+    package var console: ConsoleFiles? { ConsoleFiles(alarmsConsoleFiles) }
 }

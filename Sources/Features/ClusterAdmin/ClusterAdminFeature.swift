@@ -1,4 +1,6 @@
+import CClusterAdminConsole
 import ClusterState
+package import Console
 import FeatureKit
 package import HTTPAPI
 package import StateMachine
@@ -15,4 +17,6 @@ package struct ClusterAdminFeature: Feature {
             ComparisonRoutes.routes, QuarantineRoutes.routes,
         ].flatMap { $0 }
     }
+
+    package var console: ConsoleFiles? { ConsoleFiles(clusterAdminConsoleFiles) }
 }

@@ -1,3 +1,4 @@
+package import Console
 package import HTTPAPI
 package import StateMachine
 
@@ -12,15 +13,21 @@ package protocol Feature: Sendable {
 
     /// Which rows of its views a caller may see.
     var viewRules: [ViewRule] { get }
+
+    /// Its pages of the console, with their menu entries and texts.
+    var console: ConsoleFiles? { get }
 }
 
 extension Feature {
     package var module: Module? { nil }
     package var routes: [Route] { [] }
     package var viewRules: [ViewRule] { [] }
+    package var console: ConsoleFiles? { nil }
 }
 
 extension [any Feature] {
     /// What a server with these features serves.
-    package var apiContent: APIContent { APIContent(routes: flatMap(\.routes), viewRules: flatMap(\.viewRules)) }
+    package var apiContent: APIContent {
+        APIContent(routes: flatMap(\.routes), viewRules: flatMap(\.viewRules), console: compactMap(\.console))
+    }
 }

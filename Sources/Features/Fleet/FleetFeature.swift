@@ -1,3 +1,5 @@
+import CFleetConsole
+package import Console
 import FeatureKit
 package import HTTPAPI
 
@@ -6,4 +8,6 @@ package struct FleetFeature: Feature {
     package init() {}
 
     package var routes: [Route] { FleetRoutes.routes }
+
+    package var console: ConsoleFiles? { ConsoleFiles(fleetConsoleFiles) }
 }

@@ -1,3 +1,5 @@
+import CIdentityConsole
+package import Console
 import FeatureKit
 package import HTTPAPI
 import Identity
@@ -19,4 +21,6 @@ package struct IdentityFeature: Feature {
         let scope: ViewRule.Scope = { viewer, _, _ in viewer.access.isConfined ? viewer.ofOwnTenants : [] }
         return [ViewRule(.auditLog, scope: scope) { $0.granted(.readAudit, on: "category") }]
     }
+
+    package var console: ConsoleFiles? { ConsoleFiles(identityConsoleFiles) }
 }

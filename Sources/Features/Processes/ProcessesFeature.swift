@@ -1,3 +1,5 @@
+import CProcessesConsole
+package import Console
 import FeatureKit
 package import HTTPAPI
 import ProcessEngine
@@ -21,4 +23,6 @@ package struct ProcessesFeature: Feature {
     }
 
     package var viewRules: [ViewRule] { ProcessViewRules.all }
+
+    package var console: ConsoleFiles? { ConsoleFiles(processesConsoleFiles) }
 }

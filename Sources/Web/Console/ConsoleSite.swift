@@ -17,15 +17,16 @@ package struct ConsoleSite: Sendable {
         package let isForEver: Bool
     }
 
-    /// Made when it is first asked for: that takes some milliseconds.
-    package static let shared = ConsoleSite()
-
     /// Another one as soon as any file is another one; letters and digits.
     package let version: String
     private let files: [String: File]
 
-    private init() {
-        let texts = Self.embeddedTexts()
+    /// Takes some milliseconds.
+    ///
+    /// - Precondition: no two files have the same path.
+    package init(adding features: [ConsoleFiles]) {
+        let embedded = ([ConsoleFiles(consoleShellFiles)] + features).flatMap(\.texts).map { ($0.path, $0.text) }
+        let texts = Self.completed(Dictionary(uniqueKeysWithValues: embedded)).sorted { $0.key < $1.key }
         var checksum = CRC32C()
         for (path, text) in texts { checksum.add(Array((path + text).utf8)) }
         let version = String(checksum.value, radix: 16)
@@ -51,11 +52,25 @@ package struct ConsoleSite: Sendable {
     /// - Returns: nil if the site has no such file.
     package func file(at path: Substring) -> File? { self.files[String(path)] }
 
-    private static func embeddedTexts() -> [(path: String, text: String)] {
-        var texts: [(path: String, text: String)] = []
-        while let file = consoleSiteFile(texts.count)?.pointee {
-            texts.append((String(cString: file.path), String(cString: file.text)))
+    /// Adds the modules that list the menu entries and texts of all features, and links for what the page needs at
+    /// once. `Tests/Web/ConsoleTests/site/site.mjs` does the same for the source folders.
+    private static func completed(_ embedded: [String: String]) -> [String: String] {
+        var texts = embedded
+        func names(in folder: String) -> [String] {
+            texts.keys.filter { $0.hasPrefix("assets/\(folder)/") }.map { String($0.dropFirst("assets/".count)) }
+                .sorted()
         }
+        for folder in ["menu", "texts"] {
+            let modules = names(in: folder).enumerated()
+            let imports = modules.map { "import * as m\($0.offset) from '../\($0.element)';\n" }.joined()
+            let list = modules.map { "m\($0.offset)" }.joined(separator: ", ")
+            texts["assets/all/\(folder).mjs"] = "\(imports)export default [\(list)];\n"
+        }
+        let page = texts["index.html"] ?? ""
+        let links = ["all", "menu", "texts", "css"].flatMap(names).filter { !page.contains("\"assets/\($0)\"") }.map {
+            "<link rel=\"\($0.hasSuffix(".css") ? "stylesheet" : "modulepreload")\" href=\"assets/\($0)\">\n"
+        }
+        texts["index.html"] = page.replacing("<script ", with: links.joined() + "<script ", maxReplacements: 1)
         return texts
     }
 

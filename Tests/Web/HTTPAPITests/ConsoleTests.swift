@@ -6,8 +6,8 @@ import Testing
 @testable import HTTPAPI
 
 @Suite struct ConsoleTests {
-    private static let site = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent().appending(path: "Sources/Web/Console/Site")
+    private static let sources = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .deletingLastPathComponent().deletingLastPathComponent().appending(path: "Sources")
 
     private static let mediaTypes = [
         "css": "text/css; charset=utf-8", "mjs": "text/javascript; charset=utf-8", "svg": "image/svg+xml",
@@ -51,19 +51,19 @@ import Testing
 
     @Test func `every file of the site is served as it was written`() async throws {
         // given
-        let paths = try FileManager.default.subpathsOfDirectory(atPath: Self.site.path)
-            .filter { $0.hasPrefix("assets/") && $0.contains(".") }
-        #expect(paths.count > 40)
+        let files = try FileManager.default.subpathsOfDirectory(atPath: Self.sources.path)
+            .filter { $0.contains("/Console/") && $0.contains("/assets/") && $0.contains(".") }
+        #expect(files.count > 40 && files.contains { $0.hasPrefix("Features/") })
 
         try await withAPI(ScriptedGateway()) { client async throws in
             let folder = try await Self.mainModule(client).dropLast("main.mjs".count)
-            for path in paths {
+            for path in files {
                 // when
-                let reply = try await client.send("GET", "\(folder)\(path.dropFirst("assets/".count))")
+                let reply = try await client.send("GET", "\(folder)\(path.split(separator: "/assets/")[1])")
 
                 // then
-                #expect(reply.status == 200, "CConsoleSite/files.c needs a row for \(path)")
-                let content = try Data(contentsOf: Self.site.appending(path: path))
+                #expect(reply.status == 200, "files.c needs a row for \(path)")
+                let content = try Data(contentsOf: Self.sources.appending(path: path))
                 #expect(reply.body == Array(content), "\(path)")
                 let suffix = String(path.split(separator: ".").last ?? "")
                 #expect(reply.headers[.contentType] == Self.mediaTypes[suffix], "\(path)")

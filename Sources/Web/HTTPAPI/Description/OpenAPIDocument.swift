@@ -44,7 +44,7 @@ struct OpenAPIDocument {
     private var components = JSONObject()
 
     private static func response(_ text: KeyPath<Texts, ByteBuffer>, _ call: Call) -> Response {
-        let texts = call.backend.shared { Texts(call.backend.routes) }
+        let texts = call.backend.shared { Texts(call.backend.content.routes) }
         return Response(status: 200, contentType: "application/json", body: texts[keyPath: text])
     }
 

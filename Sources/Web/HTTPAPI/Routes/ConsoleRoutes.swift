@@ -25,8 +25,9 @@ enum ConsoleRoutes {
     @Sendable
     private static func file(_ call: Call) async throws -> Response {
         let path = call.request.target.path
-        guard let file = ConsoleSite.shared.file(at: path) else { throw Problem.unknownPath(path) }
-        let tag = "\"\(ConsoleSite.shared.version)\""
+        let site = call.backend.shared { ConsoleSite(adding: call.backend.content.console) }
+        guard let file = site.file(at: path) else { throw Problem.unknownPath(path) }
+        let tag = "\"\(site.version)\""
         var response = Response(status: 200)
         response.fields = [
             ("Cache-Control", file.isForEver ? "public, max-age=31536000, immutable" : "no-cache"),

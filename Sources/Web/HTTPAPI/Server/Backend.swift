@@ -12,7 +12,7 @@ package final class Backend: Sendable {
     package let gate: (any Gate)?
     package let configuration: HTTPAPIConfiguration
     package let streams = StreamSeats()
-    let routes: [Route]
+    let content: APIContent
     let viewRules: [View: ViewRule]
     let metrics: HTTPMetrics
     let rooms: BodyRooms
@@ -34,7 +34,7 @@ package final class Backend: Sendable {
         self.administration = administration
         self.gate = gate
         self.configuration = configuration
-        self.routes = content.routes
+        self.content = content
         self.viewRules = Dictionary(uniqueKeysWithValues: content.viewRules.map { ($0.view, $0) })
         self.metrics = HTTPMetrics(routes: content.routes)
         self.rooms = BodyRooms(configuration.limits, hasLogin: gate != nil)

@@ -1,21 +1,23 @@
-// Serves the console's files as they are in the folder, and passes all else on to a server: pages can be tried and
-// measured without a build. Usage: node front.mjs PORT PORT-OF-THE-SERVER; it ends with its input.
+// Serves the console's files from the source folders, and passes all else on to a server: pages can be tried
+// and measured without a build. Usage: node front.mjs PORT PORT-OF-THE-SERVER; it ends with its input.
 
-import { readFileSync, statSync } from 'node:fs';
 import http from 'node:http';
 import { gzipSync } from 'node:zlib';
 
+import { assemble } from '../site/site.mjs';
+
 const [port, serverPort] = process.argv.slice(2).map(Number);
-const site = new URL('../../../../Sources/Web/Console/Site/', import.meta.url);
 const types = { css: 'text/css', html: 'text/html', mjs: 'text/javascript', svg: 'image/svg+xml' };
 const agent = new http.Agent({ keepAlive: true });
 const packed = new Map();
+let site = assemble();
 
 function content(path) {
-    const file = new URL(path, site);
-    const time = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-    if (time && packed.get(path)?.time !== time) packed.set(path, { time, bytes: gzipSync(readFileSync(file)) });
-    return time && packed.get(path).bytes;
+    // Reloading the page shows changes.
+    if (path === 'index.html') site = assemble();
+    const text = site.get(path);
+    if (text && packed.get(path)?.text !== text) packed.set(path, { text, bytes: gzipSync(text) });
+    return text && packed.get(path).bytes;
 }
 
 function serve(response, path, fields = {}) {

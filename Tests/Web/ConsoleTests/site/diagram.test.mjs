@@ -4,14 +4,16 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { innerPlane, planeOf, planesOf } from '../../../../Sources/Web/Console/Site/assets/diagram/layout.mjs';
-import { isFlowNode, parseModel } from '../../../../Sources/Web/Console/Site/assets/diagram/model.mjs';
-import { drawnPlane, extentOf } from '../../../../Sources/Web/Console/Site/assets/diagram/scene.mjs';
-import { outlineOf, stepFrom } from '../../../../Sources/Web/Console/Site/assets/diagram/walking.mjs';
-import { parseXML, XMLError } from '../../../../Sources/Web/Console/Site/assets/diagram/xml.mjs';
-import { wrapped } from '../../../../Sources/Web/Console/Site/assets/diagram/lettering.mjs';
-import { markup } from '../../../../Sources/Web/Console/Site/assets/element.mjs';
 import { notation, rows } from './notation.mjs';
+import { load } from './site.mjs';
+
+const { innerPlane, planeOf, planesOf } = await load('diagram/layout.mjs');
+const { isFlowNode, parseModel } = await load('diagram/model.mjs');
+const { drawnPlane, extentOf } = await load('diagram/scene.mjs');
+const { outlineOf, stepFrom } = await load('diagram/walking.mjs');
+const { parseXML, XMLError } = await load('diagram/xml.mjs');
+const { wrapped } = await load('diagram/lettering.mjs');
+const { markup } = await load('element.mjs');
 
 const examples = new URL('../../../../docs/examples/', import.meta.url);
 const example = name => readFileSync(new URL(name, examples), 'utf8');

@@ -3,13 +3,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { takeEvents } from '../../../../Sources/Web/Console/Site/assets/events.mjs';
-import { watch } from '../../../../Sources/Web/Console/Site/assets/live.mjs';
-import { movement, parseMetrics, sampleOf } from '../../../../Sources/Web/Console/Site/assets/metrics.mjs';
-import { parseReport } from '../../../../Sources/Web/Console/Site/assets/pages/drills.mjs';
-import { heatOf } from '../../../../Sources/Web/Console/Site/assets/pages/overlays.mjs';
-import { startVariables } from '../../../../Sources/Web/Console/Site/assets/pages/start.mjs';
-import { mayForMany, mayOnInstances } from '../../../../Sources/Web/Console/Site/assets/rights.mjs';
+import { load } from './site.mjs';
+
+const { takeEvents } = await load('events.mjs');
+const { watch } = await load('live.mjs');
+const { movement, parseMetrics, sampleOf } = await load('metrics.mjs');
+const { parseReport } = await load('pages/drills.mjs');
+const { heatOf } = await load('pages/overlays.mjs');
+const { startVariables } = await load('pages/start.mjs');
+const { mayForMany, mayOnInstances } = await load('rights.mjs');
 
 test('an event that has come in part is kept for later', () => {
     const { events, rest } = takeEvents('event: change\nid: a.1-2\ndata: {"a": 1}\n\nevent: hea');

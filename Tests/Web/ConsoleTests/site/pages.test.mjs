@@ -3,23 +3,25 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 
-import {
+import { load } from './site.mjs';
+
+const {
     counted,
     distance,
     duration,
     shortCount,
     total,
-} from '../../../../Sources/Web/Console/Site/assets/figures.mjs';
-import { parseModel } from '../../../../Sources/Web/Console/Site/assets/diagram/model.mjs';
-import { expectedWord } from '../../../../Sources/Web/Console/Site/assets/pages/bulk.mjs';
-import { byCause, messagePattern } from '../../../../Sources/Web/Console/Site/assets/pages/causes.mjs';
-import { commonElements } from '../../../../Sources/Web/Console/Site/assets/pages/changes.mjs';
-import { affected } from '../../../../Sources/Web/Console/Site/assets/pages/incidents.mjs';
-import { isAllSelected } from '../../../../Sources/Web/Console/Site/assets/pages/instances.mjs';
-import { instanceFilter } from '../../../../Sources/Web/Console/Site/assets/pages/selection.mjs';
-import { kindOf, typedObject } from '../../../../Sources/Web/Console/Site/assets/pages/variables.mjs';
-import { linkTo, linkWith, parseRoute } from '../../../../Sources/Web/Console/Site/assets/route.mjs';
-import { chooseLanguage, t } from '../../../../Sources/Web/Console/Site/assets/text.mjs';
+} = await load('figures.mjs');
+const { parseModel } = await load('diagram/model.mjs');
+const { expectedWord } = await load('pages/bulk.mjs');
+const { byCause, messagePattern } = await load('pages/causes.mjs');
+const { commonElements } = await load('pages/changes.mjs');
+const { affected } = await load('pages/incidents.mjs');
+const { isAllSelected } = await load('pages/instances.mjs');
+const { instanceFilter } = await load('pages/selection.mjs');
+const { kindOf, typedObject } = await load('pages/variables.mjs');
+const { linkTo, linkWith, parseRoute } = await load('route.mjs');
+const { chooseLanguage, t } = await load('text.mjs');
 
 afterEach(() => chooseLanguage(['en']));
 

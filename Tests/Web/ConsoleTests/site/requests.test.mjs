@@ -3,14 +3,16 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 
-import { Problem, Reader, command, query } from '../../../../Sources/Web/Console/Site/assets/api.mjs';
-import { Console } from '../../../../Sources/Web/Console/Site/assets/console.mjs';
-import { frame } from '../../../../Sources/Web/Console/Site/assets/frame.mjs';
-import { markup } from '../../../../Sources/Web/Console/Site/assets/element.mjs';
-import { serialized, spread, typedJSON } from '../../../../Sources/Web/Console/Site/assets/json.mjs';
-import { watch } from '../../../../Sources/Web/Console/Site/assets/live.mjs';
-import { askToMigrate } from '../../../../Sources/Web/Console/Site/assets/pages/changes.mjs';
-import { variables } from '../../../../Sources/Web/Console/Site/assets/pages/variables.mjs';
+import { load } from './site.mjs';
+
+const { Problem, Reader, command, query } = await load('api.mjs');
+const { Console } = await load('console.mjs');
+const { frame } = await load('frame.mjs');
+const { markup } = await load('element.mjs');
+const { serialized, spread, typedJSON } = await load('json.mjs');
+const { watch } = await load('live.mjs');
+const { askToMigrate } = await load('pages/changes.mjs');
+const { variables } = await load('pages/variables.mjs');
 
 const { fetch } = globalThis;
 afterEach(() => {

@@ -4,10 +4,12 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { fetchPage, pageNamed, pageNames } from '../../../../Sources/Web/Console/Site/assets/pages.mjs';
-import { languages, texts } from '../../../../Sources/Web/Console/Site/assets/text.mjs';
+import { load, parts, pathsIn, siteFolder } from './site.mjs';
 
-const site = new URL('../../../../Sources/Web/Console/Site/', import.meta.url);
+const { entryOf, fetchPage, navigation, pageNamed, pageNames } = await load('pages.mjs');
+const { languages, texts } = await load('text.mjs');
+
+const site = siteFolder();
 const files = readdirSync(site, { recursive: true, withFileTypes: true })
     .filter(entry => entry.isFile())
     .map(entry => new URL(`${entry.name}`, `file://${entry.parentPath ?? entry.path}/`));
@@ -67,13 +69,30 @@ test('every page has its module', async () => {
     }
 });
 
-test('the binary has every file', () => {
-    const table = read(new URL('../../../Web/CConsoleSite/files.c', site));
-    for (const file of files) {
-        const path = file.pathname.split(/\/Site\/+/).at(-1);
-        const row = `{"${path}", (const unsigned char[]){\n#embed "../Console/Site/${path}"\n`;
-        assert.ok(table.includes(row), `CConsoleSite/files.c needs a row for ${path}`);
+test('the binary has every file, and no two have the same path', () => {
+    for (const { folder, table, prefix } of parts) {
+        for (const path of pathsIn(folder)) {
+            const row = `"${path}", (const unsigned char[]){\n#embed "${prefix}${path}"\n`;
+            assert.ok(read(table).includes(row), `${table} needs a row for ${path}`);
+        }
     }
+    const paths = parts.flatMap(({ folder }) => pathsIn(folder));
+    assert.equal(new Set(paths).size, paths.length);
+});
+
+test('no page, key or text is declared twice', async () => {
+    const entries = (await load('all/menu.mjs')).default.flatMap(menu => menu.pages);
+    const keys = (await load('all/texts.mjs')).default.flatMap(Object.values).flatMap(Object.keys);
+    for (const names of [entries.map(entry => entry.name), entries.flatMap(entry => entry.key ?? []), keys]) {
+        assert.deepEqual(
+            names.filter((name, index) => names.indexOf(name) !== index),
+            [],
+        );
+    }
+});
+
+test('every page is in the menu, or belongs to one that is', () => {
+    for (const name of pageNames) assert.ok(navigation.flat().includes(entryOf(name)), name);
 });
 
 test('every text is there in all languages, with the same values', () => {

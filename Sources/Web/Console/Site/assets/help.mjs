@@ -1,24 +1,9 @@
 // The keys, shown by `?`.
 
 import { h } from './element.mjs';
+import { placeKeys } from './pages.mjs';
 import { dialog } from './parts.mjs';
 import { t } from './text.mjs';
-
-/** After `g`: pages by letter. */
-export const placeKeys = {
-    o: '',
-    p: 'processes',
-    i: 'instances',
-    n: 'incidents',
-    t: 'tasks',
-    b: 'operations',
-    c: 'cluster',
-    j: 'jobs',
-    m: 'messages',
-    a: 'alarms',
-    f: 'fleet',
-    u: 'accounts',
-};
 
 const groups = [
     [

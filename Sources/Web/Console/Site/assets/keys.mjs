@@ -1,6 +1,7 @@
 // Keys that work on every page.
 
-import { helpDialog, placeKeys } from './help.mjs';
+import { helpDialog } from './help.mjs';
+import { placeKeys } from './pages.mjs';
 
 const isTyping = target => target.matches?.('input, textarea, select, [contenteditable]');
 

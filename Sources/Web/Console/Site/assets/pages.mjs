@@ -1,39 +1,24 @@
 // All pages by the first part of their address. A page's module is fetched when it is first needed.
 
-import { shownCluster } from './api.mjs';
+import menus from './all/menu.mjs';
 import { heading, nothing } from './parts.mjs';
-import { isAdministrator, may, mayOnTasks, seesCluster, seesInstances } from './rights.mjs';
 import { t } from './text.mjs';
 
-const seesProcesses = console => may(console, 'PROCESS_DEFINITION READ_PROCESS_DEFINITION');
-const hasLogin = ({ about }) => about?.hasLogin === true;
-
 /**
- * Whether the reader has any use for a page. Its module in `pages/` has the same name, and exports:
+ * The entries that the modules in `menu/` export as `pages`:
+ *
+ * - `name`: the first part of the address. The text `page.NAME` labels it in the menu
+ * - `isFor`: a function of the console that says whether the reader has any use for the page
+ * - `section` and `order`: its place in the menu; or `parent`, the page whose menu entry it belongs to
+ * - `key`: optionally, the letter that opens it after `g`
+ *
+ * The page's module in `pages/` has the same name. Its default export has:
  *
  * - `title`, `view`, and `load`, which asks for what it shows: functions of the console
  * - `news`: the filter of the events that have it load again, at most once in `pace` milliseconds
  * - `every` how many milliseconds it loads without events, and `quiet` how many while it gets them
  */
-const audiences = {
-    '': () => true,
-    processes: seesProcesses,
-    process: seesProcesses,
-    instances: seesInstances,
-    instance: seesInstances,
-    incidents: seesInstances,
-    tasks: console => mayOnTasks(console, 'READ'),
-    jobs: seesInstances,
-    messages: seesInstances,
-    operations: console => may(console, 'BATCH READ'),
-    cluster: seesCluster,
-    alarms: seesCluster,
-    drills: seesCluster,
-    fleet: console => isAdministrator(console) && !shownCluster(),
-    accounts: hasLogin,
-    audit: console => hasLogin(console) && may(console, 'AUDIT_LOG READ'),
-    about: () => true,
-};
+const entries = new Map(menus.flatMap(menu => menu.pages).map(entry => [entry.name, entry]));
 
 const unknownPage = {
     title: () => t('page.unknown'),
@@ -42,8 +27,8 @@ const unknownPage = {
 
 const fetched = new Map();
 
-export const pageNames = Object.keys(audiences);
-export const isFor = (name, console) => !pageNames.includes(name) || audiences[name](console);
+export const pageNames = [...entries.keys()];
+export const isFor = (name, console) => !entries.has(name) || entries.get(name).isFor(console);
 
 /** Nothing until it has been fetched. */
 export const pageNamed = name => (pageNames.includes(name) ? fetched.get(name) : unknownPage);
@@ -58,11 +43,17 @@ export async function fetchAllPages() {
 }
 
 /** What the menu leads to, in its sections. */
-export const navigation = [
-    ['', 'processes', 'instances', 'incidents', 'tasks', 'jobs', 'messages', 'operations'],
-    ['cluster', 'alarms', 'drills', 'fleet'],
-    ['accounts', 'audit', 'about'],
-];
+export const navigation = ['work', 'cluster', 'other'].map(section =>
+    [...entries.values()]
+        .filter(entry => entry.section === section)
+        .sort((one, other) => one.order - other.order)
+        .map(entry => entry.name),
+);
 
 /** The entry of the menu that a page belongs to. */
-export const entryOf = page => ({ process: 'processes', instance: 'instances' })[page] ?? page;
+export const entryOf = page => entries.get(page)?.parent ?? page;
+
+/** After `g`: pages by letter. */
+export const placeKeys = Object.fromEntries(
+    navigation.flat().flatMap(name => (entries.get(name).key ? [[entries.get(name).key, name]] : [])),
+);

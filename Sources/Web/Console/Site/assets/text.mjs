@@ -1,14 +1,9 @@
 // All texts of the console, in the language of whoever reads them.
 
-import { accountTexts } from './texts/accounts.mjs';
-import { elementTexts } from './texts/elements.mjs';
-import { pageTexts } from './texts/pages.mjs';
-import { stateTexts } from './texts/states.mjs';
-import { upkeepTexts } from './texts/upkeep.mjs';
-import { workTexts } from './texts/work.mjs';
+import modules from './all/texts.mjs';
 
 /** Texts by key, each in the languages in the order of `languages`. */
-export const texts = { ...elementTexts, ...stateTexts, ...pageTexts, ...workTexts, ...upkeepTexts, ...accountTexts };
+export const texts = Object.assign({}, ...modules.flatMap(Object.values));
 export const languages = ['en', 'de'];
 
 let language = 0;

@@ -3,15 +3,6 @@
 export const accountTexts = {
     'page.accounts': ['Accounts', 'Konten'],
     'page.audit': ['Audit log', 'Prüfprotokoll'],
-    'page.about': ['About', 'Über'],
-    'tab.users': ['Users', 'Benutzer'],
-    'tab.groups': ['Groups', 'Gruppen'],
-    'tab.roles': ['Roles', 'Rollen'],
-    'tab.tenants': ['Tenants', 'Mandanten'],
-    'tab.mapping-rules': ['Mapping rules', 'Zuordnungsregeln'],
-    'tab.quotas': ['Quotas', 'Kontingente'],
-    'tab.permissions': ['Permissions', 'Rechte'],
-    'tab.tokens': ['Tokens', 'Token'],
     'one.users': ['User', 'Benutzer'],
     'one.clients': ['Client of the identity provider', 'Client des Identitätsdienstes'],
     'one.groups': ['Group', 'Gruppe'],
@@ -62,7 +53,6 @@ export const accountTexts = {
     'accounts.remove-member': ['Remove {name} from {container}', '{name} aus {container} entfernen'],
     'accounts.grant': ['Grant a permission', 'Recht gewähren'],
     'accounts.permission': ['Permission', 'Recht'],
-    'accounts.resource': ['On', 'Auf'],
     'accounts.resource-hint': [
         'An id, such as that of a process, or * for all.',
         'Eine Kennung, etwa die eines Prozesses, oder * für alle.',
@@ -116,16 +106,7 @@ export const accountTexts = {
         'The chain is whole: no entry was changed or taken out.',
         'Die Kette ist heil: Kein Eintrag wurde geändert oder entfernt.',
     ],
-    'about.title': ['About Thalweg', 'Über Thalweg'],
-    'about.text': [
-        'An engine for BPMN processes and jobs. All that these pages do, its API does as well.',
-        'Eine Engine für BPMN-Prozesse und Aufträge. Alles, was diese Seiten tun, kann auch ihre API.',
-    ],
-    'about.compatible': ['Serves Camunda’s API', 'Bietet Camundas API'],
-    'about.rights': ['What you may do', 'Was Sie dürfen'],
-    'about.administrator': ['Everything: you are an administrator.', 'Alles: Sie sind Administrator.'],
-    'about.no-login': [
-        'Everything: this server has no login. Start it with --auth to have accounts.',
-        'Alles: Dieser Server hat keine Anmeldung. Mit --auth gestartet, kennt er Konten.',
-    ],
+    'outcome.SUCCESS': ['Succeeded', 'Gelungen'],
+    'outcome.FAIL': ['Failed', 'Misslungen'],
+    delete: ['Delete', 'Löschen'],
 };

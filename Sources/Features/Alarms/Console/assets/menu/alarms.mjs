@@ -1,0 +1,7 @@
+// This feature's pages. pages.mjs explains the fields.
+
+import { seesCluster } from '../rights.mjs';
+
+export const pages = [
+    { name: 'alarms', isFor: seesCluster, section: 'cluster', order: 20, key: 'a' },
+];

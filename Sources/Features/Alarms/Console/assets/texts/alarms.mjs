@@ -1,0 +1,47 @@
+// Texts of alarms: English, German.
+
+export const alarmTexts = {
+    'page.alarms': ['Alarms', 'Alarme'],
+    'severity.critical': ['Critical', 'Kritisch'],
+    'severity.warning': ['Warning', 'Warnung'],
+    'severity.info': ['Notice', 'Hinweis'],
+    'alarm.raised': ['raised', 'ausgelöst'],
+    'alarm.acknowledged': ['acknowledged', 'quittiert'],
+    'alarm.silenced': ['silenced', 'stummgeschaltet'],
+    'alarm.cleared': ['cleared', 'behoben'],
+    'alarms.none': ['Nothing is wrong.', 'Alles ist in Ordnung.'],
+    'alarms.no-channels': [
+        'This node has no channels, so nobody is notified. Start it with --alarms.',
+        'Dieser Knoten hat keine Kanäle; niemand wird benachrichtigt. Starten Sie ihn mit --alarms.',
+    ],
+    'alarms.no-quorum': [
+        'Without a majority this node speaks for itself, and nothing can be acknowledged or silenced.',
+        'Ohne Mehrheit spricht dieser Knoten für sich; nichts lässt sich quittieren oder stummschalten.',
+    ],
+    'alarms.acknowledge': ['Acknowledge', 'Quittieren'],
+    'alarms.acknowledge-hint': ['Nobody is reminded of it any more.', 'Niemand wird mehr daran erinnert.'],
+    'alarms.acknowledged': ['The alarm is acknowledged.', 'Der Alarm ist quittiert.'],
+    'alarms.silence': ['Silence', 'Stummschalten'],
+    'alarms.window': ['Plan a maintenance window', 'Wartungsfenster planen'],
+    'alarms.silence-hint': [
+        'Alarms that match are still shown, but nobody is notified.',
+        'Passende Alarme werden weiter gezeigt, aber niemand wird benachrichtigt.',
+    ],
+    'alarms.silenced': ['The silence is saved.', 'Die Ruhezeit ist gespeichert.'],
+    'alarms.silences': ['Silences and maintenance windows', 'Ruhezeiten und Wartungsfenster'],
+    'alarms.match': ['Alarms that match', 'Passende Alarme'],
+    'alarms.match-hint': [
+        'An id, a kind or a source such as node-3; a final * matches any rest.',
+        'Kennung, Art oder Quelle wie node-3; ein * am Ende passt auf jeden Rest.',
+    ],
+    'alarms.from': ['From', 'Von'],
+    'alarms.until': ['Until', 'Bis'],
+    'alarms.comment': ['Comment', 'Bemerkung'],
+    'alarms.end': ['End it', 'Beenden'],
+    'alarms.ended': ['The silence is over.', 'Die Ruhezeit ist vorbei.'],
+    'alarms.inhibited': ['follows from {id}', 'folgt aus {id}'],
+    'alarms.notified': ['sent to {channels}', 'gesendet an {channels}'],
+    'alarms.test': ['Test a channel', 'Kanal prüfen'],
+    'alarms.channel': ['Channel', 'Kanal'],
+    'alarms.tested': ['The receiver has taken the test notification.', 'Der Empfänger hat die Probe angenommen.'],
+};

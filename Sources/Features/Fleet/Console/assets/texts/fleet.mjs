@@ -1,0 +1,43 @@
+// Texts of the fleet: English, German.
+
+export const fleetTexts = {
+    'page.fleet': ['Fleet', 'Flotte'],
+    'fleet.hint': [
+        'Requests go through this node, which keeps the list and the tokens.',
+        'Anfragen gehen über diesen Knoten; er verwahrt die Liste und die Token.',
+    ],
+    'fleet.off': [
+        'To add other clusters, start this node with --fleet-allow and their addresses.',
+        'Um andere Cluster aufzunehmen, starten Sie diesen Knoten mit --fleet-allow und deren Adressen.',
+    ],
+    'fleet.own': ['serves this page', 'liefert diese Seite'],
+    'fleet.add': ['Add a cluster', 'Cluster aufnehmen'],
+    'fleet.added': ['The cluster is added.', 'Der Cluster ist aufgenommen.'],
+    'fleet.name-hint': [
+        'Letters, digits and dashes. A cluster of the same name is replaced.',
+        'Buchstaben, Ziffern und Striche. Ein Cluster gleichen Namens wird ersetzt.',
+    ],
+    'fleet.addresses': ['Addresses of its nodes', 'Adressen seiner Knoten'],
+    'fleet.allowed': ['With commas between them. Allowed: {list}', 'Durch Kommas getrennt. Erlaubt: {list}'],
+    'fleet.token-hint': [
+        'Every administrator here gets its rights. It is never shown again.',
+        'Jeder Administrator hier erhält seine Rechte. Es wird nie wieder gezeigt.',
+    ],
+    'fleet.colour': ['Colour', 'Farbe'],
+    'fleet.authority': ['Certificate of its authority, as PEM', 'Zertifikat seiner Ausstellerin, als PEM'],
+    'fleet.remove': ['Remove {name} from the fleet', '{name} aus der Flotte entfernen'],
+    'fleet.remove-question': [
+        'This node forgets its address and token. The cluster itself goes on.',
+        'Dieser Knoten vergisst Adresse und Token. Der Cluster selbst läuft weiter.',
+    ],
+    'fleet.removed': ['The cluster is removed from the fleet.', 'Der Cluster ist aus der Flotte entfernt.'],
+    'fleet.alarms': ['{count} {count|alarm|alarms}', '{count} {count|Alarm|Alarme}'],
+    'colour.': ['Its own', 'Seine eigene'],
+    'colour.blue': ['Blue', 'Blau'],
+    'colour.green': ['Green', 'Grün'],
+    'colour.amber': ['Amber', 'Gelb'],
+    'colour.red': ['Red', 'Rot'],
+    'colour.purple': ['Purple', 'Violett'],
+    'colour.teal': ['Teal', 'Türkis'],
+    'colour.grey': ['Grey', 'Grau'],
+};
