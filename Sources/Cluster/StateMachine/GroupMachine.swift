@@ -150,8 +150,8 @@ package final class GroupMachine {
         guard known.commandHash == CommandHash.of(request.command) || known.commandHash == CommandHash.unknown else {
             throw Rejection(
                 .alreadyExists,
-                "Expected the same request as before under idempotency key \(request.id), but got another one; "
-                    + "use a new key for a new request"
+                "The idempotency key \(request.id) was already used for a different request. Use a new key "
+                    + "for each new request"
             )
         }
         if let access = request.command.requester.access {

@@ -9,7 +9,7 @@ import Testing
         try scenario("two-tasks") { engine in
             let instance = try engine.start("two-tasks")
             let early = try engine.refusal(of: .deleteInstance(instance))
-            #expect(early.code == .invalidState && early.reason.contains("is active"))
+            #expect(early.code == .invalidState && early.reason.contains("is still active"))
             try engine.send(.cancelInstance(instance))
 
             try engine.send(.deleteInstance(instance))

@@ -38,11 +38,11 @@ private let inputs: [BadInput] = [
     BadInput("POST", create, #"{"processDefinitionId":"a","processDefinitionId":"b"}"#, "unique keys"),
     BadInput("POST", create, "{\"processDefinitionId\":\"\u{1}\"}", "malformed"),
     // Properties
-    BadInput("POST", create, #"{"processDefinitonId":"a"}"#, "but got 'processDefinitonId'"),
+    BadInput("POST", create, #"{"processDefinitonId":"a"}"#, "Unknown field 'processDefinitonId'"),
     BadInput("POST", create, "{}", "but got neither"),
     BadInput("POST", create, #"{"processDefinitionId":"a","processDefinitionKey":"1"}"#, "but got both"),
     BadInput("POST", create, #"{"processDefinitionId":1}"#, "a string for 'processDefinitionId', but got a number"),
-    BadInput("POST", create, #"{"processDefinitionId":""}"#, "not empty"),
+    BadInput("POST", create, #"{"processDefinitionId":""}"#, "must not be empty"),
     BadInput("POST", create, #"{"processDefinitionKey":1}"#, "Expected a key"),
     BadInput("POST", create, #"{"processDefinitionKey":"x1"}"#, "Expected a key"),
     BadInput("POST", create, #"{"processDefinitionKey":"99999999999999999999"}"#, "Expected a key"),
@@ -118,9 +118,9 @@ private let inputs: [BadInput] = [
     ),
     BadInput("POST", "/v2/process-instances/5/business-id-assignment", "{}", "'businessId'"),
     // Jobs
-    BadInput("POST", activate, #"{"timeout":1,"maxJobsToActivate":1}"#, "a string for 'type', but got none"),
-    BadInput("POST", activate, #"{"type":null,"timeout":1,"maxJobsToActivate":1}"#, "but got null"),
-    BadInput("POST", activate, #"{"type":"a","maxJobsToActivate":1}"#, "for 'timeout', but got none"),
+    BadInput("POST", activate, #"{"timeout":1,"maxJobsToActivate":1}"#, "'type' is required, and must be a string"),
+    BadInput("POST", activate, #"{"type":null,"timeout":1,"maxJobsToActivate":1}"#, "'type' is required"),
+    BadInput("POST", activate, #"{"type":"a","maxJobsToActivate":1}"#, "'timeout' is required"),
     BadInput("POST", activate, #"{"type":"a","timeout":0,"maxJobsToActivate":1}"#, "for 'timeout', but got '0'"),
     BadInput("POST", activate, #"{"type":"a","timeout":1,"maxJobsToActivate":0}"#, "for 'maxJobsToActivate'"),
     BadInput("POST", activate, #"{"type":"a","timeout":1,"maxJobsToActivate":2147483648}"#, "for 'maxJobsToActivate'"),
@@ -135,32 +135,32 @@ private let inputs: [BadInput] = [
     BadInput("POST", "/v2/jobs/abc/completion", "{}", "for 'jobKey', but got 'abc'"),
     BadInput("POST", "/v2/jobs/1/completion", #"{"variables":{"x":1},"result":{"type":"userTask"}}"#, "no variables"),
     BadInput("POST", "/v2/jobs/1/failure", #"{"retries":-1}"#, "for 'retries'"),
-    BadInput("POST", "/v2/jobs/1/error", "{}", "for 'errorCode', but got none"),
-    BadInput("PATCH", "/v2/jobs/1", "{}", "an object for 'changeset', but got none"),
+    BadInput("POST", "/v2/jobs/1/error", "{}", "'errorCode' is required"),
+    BadInput("PATCH", "/v2/jobs/1", "{}", "'changeset' is required, and must be an object"),
     BadInput("PATCH", "/v2/jobs/1", #"{"changeset":{}}"#, "at least one"),
-    BadInput("PATCH", "/v2/jobs/1", #"{"changeset":{"retrys":1}}"#, "but got 'changeset.retrys'"),
+    BadInput("PATCH", "/v2/jobs/1", #"{"changeset":{"retrys":1}}"#, "Unknown field 'changeset.retrys'"),
     // The rest
-    BadInput("POST", "/v2/messages/publication", "{}", "for 'name', but got none"),
+    BadInput("POST", "/v2/messages/publication", "{}", "'name' is required"),
     BadInput("POST", "/v2/messages/publication", #"{"name":"a","timeToLive":-5}"#, "for 'timeToLive'"),
     BadInput("POST", "/v2/messages/correlation", #"{"name":"a","businessId":"b"}"#, "'businessId' is not supported"),
-    BadInput("PUT", "/v2/element-instances/1/variables", "{}", "an object for 'variables', but got none"),
+    BadInput("PUT", "/v2/element-instances/1/variables", "{}", "'variables' is required, and must be an object"),
     BadInput("POST", "/v2/user-tasks/1/assignment", #"{"assignee":""}"#, "'assignee'"),
     BadInput("PATCH", "/v2/user-tasks/1", #"{"changeset":{"priority":101}}"#, "from 0 to 100"),
     BadInput("PATCH", "/v2/user-tasks/1", #"{"changeset":{"dueDate":"tomorrow"}}"#, "but got 'tomorrow'"),
     BadInput("GET", "/v2/process-instances/x", nil, "for 'processInstanceKey'"),
-    BadInput("GET", "/v2/process-instances/5", nil, "a process instance with key '5'", status: 404),
-    BadInput("GET", "/v2/process-definitions/5/xml", nil, "a process definition with key '5'", status: 404),
-    BadInput("POST", "/v2/process-instances/5/incidents/search", "{}", "a process instance with key '5'", status: 404),
-    BadInput("GET", "/v2/user-tasks/5/form", nil, "a user task with key '5'", status: 404),
+    BadInput("GET", "/v2/process-instances/5", nil, "No process instance with key '5'", status: 404),
+    BadInput("GET", "/v2/process-definitions/5/xml", nil, "No process definition with key '5'", status: 404),
+    BadInput("POST", "/v2/process-instances/5/incidents/search", "{}", "No process instance with key '5'", status: 404),
+    BadInput("GET", "/v2/user-tasks/5/form", nil, "No user task with key '5'", status: 404),
     BadInput("POST", "/v2/signals/broadcast", "{}", "signalName"),
     BadInput("POST", "/v2/element-instances/ad-hoc-activities/1/activation", "{}", "'elements', but got none"),
     BadInput("POST", "/v2/conditionals/evaluation", #"{"processDefinitionKey":"x"}"#, "for 'processDefinitionKey'"),
-    BadInput("PUT", "/v2/cluster-variables/global/ann", "{}", "'value', but got none"),
+    BadInput("PUT", "/v2/cluster-variables/global/ann", "{}", "'value' is required"),
     BadInput("PATCH", "/v2/mode", "{}", "is not supported by this version of Thalweg", status: 501),
-    BadInput("GET", "/v2/nothing", nil, "Expected a path of this API", status: 404),
-    BadInput("GET", "/v2/", nil, "Expected a path of this API", status: 404),
-    BadInput("GET", "/v2/jobs/", nil, "Expected a path of this API", status: 404),
-    BadInput("DELETE", "/v2/topology", nil, "Expected GET", status: 405),
+    BadInput("GET", "/v2/nothing", nil, "does not exist", status: 404),
+    BadInput("GET", "/v2/", nil, "does not exist", status: 404),
+    BadInput("GET", "/v2/jobs/", nil, "does not exist", status: 404),
+    BadInput("DELETE", "/v2/topology", nil, "Use GET", status: 405),
 ]
 
 @Suite struct BadInputTests {
@@ -284,7 +284,7 @@ private let inputs: [BadInput] = [
                 let reply = try await client.send("POST", path, bytes: bytes, headers: headers)
                 // A valid command gets the activation's answer, which is a 500 for any other command.
                 #expect([200, 400, 500].contains(reply.status), "\(String(decoding: bytes, as: UTF8.self))")
-                if reply.status == 500 { #expect(try reply.detail().hasPrefix("Expected the answer")) }
+                if reply.status == 500 { #expect(try reply.detail().contains("an unexpected result")) }
             }
         }
     }

@@ -128,7 +128,7 @@ import Testing
             let reply = try await client.send("GET", path)
 
             #expect(reply.status == 404)
-            #expect(try reply.detail() == "Expected a path of this API, but got '\(path)'")
+            #expect(try reply.detail().hasPrefix("The path '\(path)' does not exist"))
         }
     }
 }

@@ -326,9 +326,9 @@ private let filters: [FilterCase] = [
     }
 
     @Test(arguments: [
-        (#"{"fliter":{}}"#, "'filter', 'sort', 'page', but got 'fliter'"),
+        (#"{"fliter":{}}"#, "field 'fliter'. Use one of 'filter', 'sort', 'page'"),
         (#"{"filter":[]}"#, "Expected an object for 'filter', but got an array"),
-        (#"{"filter":{"stat":"ACTIVE"}}"#, "but got 'filter.stat'"),
+        (#"{"filter":{"stat":"ACTIVE"}}"#, "Unknown field 'filter.stat'"),
         (#"{"filter":{"state":"RUNNING"}}"#, "but got 'RUNNING'"),
         (#"{"filter":{"state":{"$in":"ACTIVE"}}}"#, "an array for 'filter.state.$in', but got a string"),
         (#"{"filter":{"state":{"$gt":"ACTIVE"}}}"#, "but got '$gt'"),
@@ -358,7 +358,7 @@ private let filters: [FilterCase] = [
         (#"{"filter":{"processDefinitionVersion":{"$gt":-2147483649}}}"#, "but got '-2147483649'"),
         (#"{"filter":{"processDefinitionVersion":{"$in":[1,3000000000]}}}"#, "but got '3000000000'"),
         (#"{"page":{"from":2147483648}}"#, "'page.from', but got '2147483648'"),
-        (#"{"filter":{"$or":[{"$or":[{}]}]}}"#, "but got 'filter.$or[0].$or'"),
+        (#"{"filter":{"$or":[{"$or":[{}]}]}}"#, "Unknown field 'filter.$or[0].$or'"),
         (#"{"filter":{"$or":[7]}}"#, "an object for 'filter.$or[0]'"),
         (#"{"sort":{}}"#, "for 'sort', but got an object"),
         (#"{"sort":[{"field":"tags"}]}"#, "but got 'tags'"),
@@ -371,7 +371,7 @@ private let filters: [FilterCase] = [
         (#"{"page":{"from":0,"after":"x"}}"#, "at most one of"),
         (#"{"page":{"after":"???"}}"#, "Expected a cursor"),
         (#"{"page":{"after":"AAAA"}}"#, "Expected a cursor"),
-        (#"{"page":{"size":5}}"#, "but got 'page.size'"),
+        (#"{"page":{"size":5}}"#, "Unknown field 'page.size'"),
     ])
     func `a bad search names what is wrong`(_ body: String, _ detail: String) async throws {
         let gateway = ScriptedGateway()
@@ -427,11 +427,11 @@ private let filters: [FilterCase] = [
     }
 
     @Test(arguments: [
-        ("POST", "/v2/process-instances/search?foo=1", "but got 'foo'"),
-        ("POST", "/v2/process-instances/search?truncateValues=true", "but got 'truncateValues'"),
-        ("GET", "/v2/process-instances/1?consistency=stale&verbose", "but got 'verbose'"),
-        ("POST", "/v2/jobs/activation?consistency=stale", "Expected no query parameters, but got 'consistency'"),
-        ("GET", "/v2/topology?x=y", "no query parameters but 'consistency', but got 'x'"),
+        ("POST", "/v2/process-instances/search?foo=1", "Unknown query parameter 'foo'"),
+        ("POST", "/v2/process-instances/search?truncateValues=true", "Unknown query parameter 'truncateValues'"),
+        ("GET", "/v2/process-instances/1?consistency=stale&verbose", "Unknown query parameter 'verbose'"),
+        ("POST", "/v2/jobs/activation?consistency=stale", "'consistency'. This operation takes no query parameters"),
+        ("GET", "/v2/topology?x=y", "'x'. This operation takes only 'consistency'"),
     ])
     func `a query parameter that an operation does not have is refused`(
         method: String,

@@ -95,7 +95,7 @@ import Testing
             try await root.grant("runner", "SECRET", "books", "REVEAL")
             #expect(try await ask().json["secrets"].text("pin") == Self.secret)
             try await restart(Self.keys("b", for: server))
-            #expect(try await ask().text.contains("this node has another"))
+            #expect(try await ask().text.contains("a different secrets key"))
             try await restart(Self.keys("b", "a", for: server))
             #expect(try await ask().json["secrets"].text("pin") == Self.secret)
             try await save(for: "another")

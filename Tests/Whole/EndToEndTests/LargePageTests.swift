@@ -96,7 +96,7 @@ import Testing
             #expect(served.status == 200 && served.body.count > 120_000_000)
             #expect(try peakMegabytes() - before < 80 && before < 400)
             let refused = try await server.send(.post(Self.whole, "{}"))
-            #expect(refused.status == 400 && refused.text.prefix(500).contains("at most 128 MiB"))
+            #expect(refused.status == 400 && refused.text.prefix(500).contains("larger than 128 MiB"))
         }
     }
 }

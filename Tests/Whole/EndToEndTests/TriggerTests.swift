@@ -45,7 +45,7 @@ import Testing
         #expect(try await deliver("b", signedWith: otherSecret).status == 403)
         try await root.client("tenants", "quota", "north", "--requests-per-second", "1")
         _ = try await eventually("a request over the limit") {
-            try await deliver("b", signedWith: secret).text.contains("requests a second") ? true : nil
+            try await deliver("b", signedWith: secret).text.contains("requests per second") ? true : nil
         }
         try await root.expectAudit(of: "north", toHave: "root|UPDATE|orders|", "webhook:orders|UPDATE|orders|")
     }

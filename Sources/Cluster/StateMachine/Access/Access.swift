@@ -70,11 +70,11 @@ package final class Access: Sendable {
     package func require(tenant tenantID: String) throws {
         guard !belongs(to: tenantID) else { return }
         let hint = isConfined ? "" : "; without --multi-tenancy there is only '\(defaultTenantID)'"
-        throw Rejection(.forbidden, "Expected a member of tenant '\(tenantID)', but '\(subject)' is none\(hint)")
+        throw Rejection(.forbidden, "'\(subject)' is not a member of tenant '\(tenantID)'\(hint)")
     }
 
     package func refusal(_ missing: String) -> Rejection {
-        Rejection(.forbidden, "Expected \(missing), but '\(subject)' does not have it; ask an administrator")
+        Rejection(.forbidden, "'\(subject)' does not have \(missing). Ask an administrator")
     }
 }
 

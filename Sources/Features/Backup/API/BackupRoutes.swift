@@ -48,7 +48,7 @@ enum BackupRoutes {
             throw Problem(
                 status: 409,
                 title: "INVALID_STATE",
-                detail: "Expected a server with a backup folder, but this one has none; start it with --backup-dir"
+                detail: "This server has no backup folder. Start it with --backup-dir"
             )
         }
         var writer = JSONWriter()

@@ -75,7 +75,7 @@ package enum BundleRoutes {
             try await $0.definitionXML(key, consistency: $1)
         }
         guard let source = model.flatMap(CompiledBundle.source) else {
-            throw Problem.notFound("Expected a bundle with key '\(key)', but found none")
+            throw Problem.notFound("No bundle with key '\(key)' exists")
         }
         return try Response.bytes(source, contentType: "application/yaml").answering(call)
     }

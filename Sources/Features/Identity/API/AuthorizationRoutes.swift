@@ -116,7 +116,7 @@ enum AuthorizationRoutes {
     private static func need(_ verb: String) -> RouteNeed { .oneOf([Permission("AUTHORIZATION", verb)]) }
 
     private static func unknown(_ key: Key) -> Problem {
-        .notFound("Expected an authorization with key \(key), but there is none")
+        .notFound("No authorization with key \(key) exists")
     }
 
     private static func row(_ record: AuthorizationRecord) -> ViewRow {

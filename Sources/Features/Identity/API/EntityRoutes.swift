@@ -157,7 +157,7 @@ enum EntityRoutes {
     private static func existing(_ id: EntityID, _ call: Call) async throws -> EntityRecord {
         try call.authorize { try $0.require(id.kind.permission("READ"), on: id.name) }
         guard let record = try await call.book()[id] else {
-            throw Problem.notFound("Expected \(id), but there is none")
+            throw Problem.notFound("There is no \(id)")
         }
         return record
     }
@@ -220,7 +220,7 @@ enum EntityRoutes {
         guard let password = try body.string("password"), !password.isEmpty else { return record }
         guard Self.passwordBytes.contains(password.utf8.count) else {
             let (least, most) = (Self.passwordBytes.lowerBound, Self.passwordBytes.upperBound)
-            throw Problem.invalid("Expected a password of \(least) to \(most) bytes")
+            throw Problem.invalid("The password must have \(least) to \(most) bytes")
         }
         guard let hash = await call.secrets.hash(password: password) else { throw Problem.tooBusyToHash }
         record.passwordHash = hash

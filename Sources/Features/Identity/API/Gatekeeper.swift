@@ -67,7 +67,9 @@ package final class Gatekeeper: Gate {
         guard need != .open || self.settings.runner != nil else { return nil }
         let book = try await self.book()
         let proof = try await self.proof(of: call, book)
-        guard let principal = self.principal(proof, book) else { throw Problem.unauthorized("an expired token") }
+        guard let principal = self.principal(proof, book) else {
+            throw Problem.unauthorized("The token has expired. Create a new one, or log in again")
+        }
         call.note?.set(principal.access, isClient: principal.isClient)
         call.peer.noteAdmitted()
         try need.check(principal.access)
@@ -82,15 +84,17 @@ package final class Gatekeeper: Gate {
     private func proof(of call: Call, _ book: IdentityBook) async throws -> Proof {
         if let runner = self.settings.runner {
             guard SecretHash.areEqual(call.request.header("Authorization") ?? "", "Bearer \(runner.token)") else {
-                throw Problem.unauthorized("others than those of this node's runner, for which this port is")
+                throw Problem.unauthorized("This port is only for the node's own runner. Use the server's API port")
             }
             return .runner
         }
         guard let field = call.request.header("Authorization") else {
-            guard let cookie = call.request.cookie(Self.cookieName) else { throw Problem.unauthorized("none") }
+            guard let cookie = call.request.cookie(Self.cookieName) else {
+                throw Problem.unauthorized("This server requires a login. Send Basic credentials or a bearer token")
+            }
             // A page of another site cannot add a header field without asking first, and is never told that it may.
             guard call.request.method == .GET || call.request.headers.contains(name: "X-Requested-With") else {
-                throw Problem.forbidden("Expected the header field 'X-Requested-With' beside a session's cookie")
+                throw Problem.forbidden("A request with a session cookie needs the header 'X-Requested-With'")
             }
             return try await self.proof(token: cookie, isSession: true, book)
         }
@@ -99,15 +103,17 @@ package final class Gatekeeper: Gate {
             let username = String(decoding: bytes[..<colon], as: UTF8.self)
             return try await self.proof(username: username, password: Array(bytes[(colon + 1)...]), call, book)
         }
-        guard scheme == "bearer" else { throw Problem.unauthorized("neither Basic nor Bearer credentials") }
+        guard scheme == "bearer" else {
+            throw Problem.unauthorized("The 'Authorization' header must contain Basic or Bearer credentials")
+        }
         guard let provider = self.settings.provider, !value.hasPrefix(Self.tokenPrefix) else {
             return try await self.proof(token: value, isSession: false, book)
         }
         do {
             return .provider(try await provider.claims(of: value))
         } catch {
-            if case .invalid(let reason) = error { throw Problem.unauthorized("a token that is refused: \(reason)") }
-            let detail = "Tokens of the identity provider cannot be checked now; the server's log says why"
+            if case .invalid(let reason) = error { throw Problem.unauthorized("The token was rejected: \(reason)") }
+            let detail = "Tokens of the identity provider cannot be verified now. See the server's log"
             throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
         }
     }
@@ -124,26 +130,28 @@ package final class Gatekeeper: Gate {
             from: call.peer.network,
             on: call.peer.proof
         )
-        try Self.check(verdict, "a wrong user name or password")
+        try Self.check(verdict, "The user name or password is wrong")
         return .password(username: username, hash: hash)
     }
 
     /// A token is `thw_`, its id, `_` and its secret.
     private func proof(token: String, isSession: Bool, _ book: IdentityBook) async throws -> Proof {
-        let found = isSession ? "a session that has ended" : "a token that is wrong, revoked or expired"
+        let refusal =
+            isSession
+            ? "The session has ended. Log in again" : "The token is invalid, revoked or expired. Create a new one"
         let tokenID = token.utf8.dropFirst(Self.tokenPrefix.utf8.count).prefix { $0 != UInt8(ascii: "_") }
         guard let record = book.token(String(decoding: tokenID, as: UTF8.self)), record.isSession == isSession,
             !record.hasExpired(at: SystemClock.now)
-        else { throw Problem.unauthorized(found) }
-        try Self.check(await self.secrets.check(token: token, against: record.secretHash), found)
+        else { throw Problem.unauthorized(refusal) }
+        try Self.check(await self.secrets.check(token: token, against: record.secretHash), refusal)
         return .token(record)
     }
 
-    private static func check(_ verdict: Verdict, _ found: String) throws(Problem) {
+    private static func check(_ verdict: Verdict, _ refusal: String) throws(Problem) {
         switch verdict {
         case .right: return
-        case .wrong: throw .unauthorized(found)
-        case .throttled: throw .tooMany("Too many logins have failed lately; try again in a few seconds")
+        case .wrong: throw .unauthorized(refusal)
+        case .throttled: throw .tooMany("Too many logins have failed. Retry in a few seconds")
         }
     }
 
@@ -198,7 +206,7 @@ package final class Gatekeeper: Gate {
     private func charge(_ principal: Principal) throws(Problem) {
         let subject = principal.access.subject
         if let rate = self.settings.userRate, !self.userRates.admits(subject, rate: rate) {
-            throw .tooMany("Expected at most \(rate) requests a second from '\(subject)', but got more")
+            throw .tooMany("'\(subject)' has exceeded the limit of \(rate) requests per second. Retry in a second")
         }
         for (tenant, rate) in principal.quotas { try self.charge(tenant: tenant, rate: rate) }
     }
@@ -206,7 +214,9 @@ package final class Gatekeeper: Gate {
     /// Counts a request against a tenant's quota of requests a second.
     private func charge(tenant: String, rate: Int64) throws(Problem) {
         guard self.tenantRates.admits(tenant, rate: rate) else {
-            throw .tooMany("Expected at most \(rate) requests a second from tenant '\(tenant)', but got more")
+            throw .tooMany(
+                "Tenant '\(tenant)' has exceeded its quota of \(rate) requests per second. Retry in a second"
+            )
         }
     }
 }
@@ -226,13 +236,13 @@ extension Request {
 }
 
 extension Problem {
-    static func unauthorized(_ found: String) -> Problem {
-        Problem(status: 401, title: "UNAUTHORIZED", detail: "Expected valid credentials, but got \(found)")
+    static func unauthorized(_ detail: String) -> Problem {
+        Problem(status: 401, title: "UNAUTHORIZED", detail: detail)
     }
 
     static let identitiesUnsure = Problem(
         status: 503,
         title: "UNAVAILABLE",
-        detail: "This node cannot confirm that it knows the current users and rights; ask another node"
+        detail: "This node cannot confirm that its users and permissions are current. Use another node"
     )
 }

@@ -76,7 +76,7 @@ enum LoginRoutes {
     @Sendable
     private static func setUp(_ call: Call) async throws -> Response {
         guard try await !call.book().isSetUp else {
-            throw Problem.forbidden("Expected a cluster without an administrator, but this one has one")
+            throw Problem.forbidden("This cluster already has an administrator. Log in as that user to create others")
         }
         if let token = call.gatekeeper?.settings.setupToken {
             let shown = Request.credentials(in: call.request.header("Authorization") ?? "").value
@@ -88,7 +88,7 @@ enum LoginRoutes {
             }
         }
         let user = try await EntityRoutes.record(.user, name: nil, call)
-        guard !user.passwordHash.isEmpty else { throw Problem.invalid("Expected a 'password', but got none") }
+        guard !user.passwordHash.isEmpty else { throw Problem.invalid("The field 'password' is required") }
         return try await call.change(.setUp(user)) { _ in .item(user.row, EntityKind.user.view, status: 201) }
     }
 
@@ -195,7 +195,9 @@ enum LoginRoutes {
         let body = try call.object(allowed: ["username", "password"])
         let (username, password) = (try body.requiredString("username"), try body.requiredString("password"))
         let proof = try await gate.proof(username: username, password: Array(password.utf8), call, call.book())
-        guard case .password(_, let hash) = proof else { throw Problem.unauthorized("no password") }
+        guard case .password(_, let hash) = proof else {
+            throw Problem.unauthorized("The user name or password is wrong")
+        }
         call.note?.set(actor: username)
         var (token, record) = try await Self.draw(for: username, seconds: Self.sessionSeconds, call)
         record.isSession = true
@@ -207,7 +209,7 @@ enum LoginRoutes {
     @Sendable
     private static func logOut(_ call: Call) async throws -> Response {
         guard case .token(let session)? = call.login?.proof, session.isSession else {
-            throw Problem.notFound("Expected the cookie of a session, but got none")
+            throw Problem.notFound("The request has no session cookie, so there is no session to end")
         }
         return try await call.change(.revoke(tokenID: session.tokenID)) { _ in Self.cookie("", seconds: 0, call) }
     }

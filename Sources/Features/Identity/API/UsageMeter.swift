@@ -61,7 +61,7 @@ final class UsageMeter: Sendable {
             }
             if await Self.wait(until: end) { continue }
             if case .full(let usage, _) = verdict { throw Self.refusal(wanted, usage, tenantID, quota) }
-            let detail = "Expected to know what tenant '\(tenantID)' keeps, but it is still being measured; try again"
+            let detail = "The usage of tenant '\(tenantID)' is still being measured. Retry shortly"
             throw Problem(status: 503, title: "RESOURCE_EXHAUSTED", detail: detail)
         }
     }

@@ -18,7 +18,10 @@ struct IdentityEditor {
         switch change {
         case .setUp(let row):
             guard !book.isSetUp, row.entity.kind == .user else {
-                throw Rejection(.forbidden, "Expected a cluster without an administrator, but this one has one")
+                throw Rejection(
+                    .forbidden,
+                    "This cluster already has an administrator. Log in as that user to create others"
+                )
             }
             try create(row)
             try add(MemberRecord(row.entity, of: ReadyRoles.admin))
@@ -94,7 +97,7 @@ struct IdentityEditor {
     }
 
     private func existing(_ id: EntityID) throws -> EntityRecord {
-        guard let row = book[id] else { throw Rejection(.notFound, "Expected \(id), but there is none") }
+        guard let row = book[id] else { throw Rejection(.notFound, "There is no \(id)") }
         return row
     }
 

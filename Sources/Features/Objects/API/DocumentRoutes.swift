@@ -276,7 +276,7 @@ enum DocumentRoutes {
     private static func follow(_ call: Call) async throws -> Response {
         let (key, until) = (try call.key("objectKey"), try call.queryNumber("until", in: 0...Int64.max) ?? 0)
         try call.checkQuery(["until", "signature"])
-        let refusal = Problem.notFound("Expected a valid link, but it is wrong or has expired, or its object is gone")
+        let refusal = Problem.notFound("The link is invalid or has expired, or its object was deleted")
         guard until > SystemClock.now.rawValue, let given = call.queryText("signature") else { throw refusal }
         let row = try await call.seeingAll.queries { try await $0.row(.objectContent, key: key, consistency: $1) }
         guard let object = row.map(FoundObject.init), SecretHash.areEqual(given, signature(object, until: until))

@@ -211,7 +211,7 @@ enum ObjectRoutes {
         let filter = SearchFilter.all([view.equals("tenantId", .text(tenantID)), view.equals("name", .text(name))])
         let request = SearchRequest(view: view, filter: filter, limit: 1)
         guard let row = try await call.page(request).rows.first else {
-            throw Problem.notFound("Expected a collection '\(name)', but there is none")
+            throw Problem.notFound("No collection named '\(name)' exists")
         }
         return row
     }

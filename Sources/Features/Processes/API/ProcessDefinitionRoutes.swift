@@ -39,7 +39,7 @@ enum ProcessDefinitionRoutes {
             try await $0.definitionXML(key, consistency: $1)
         }
         guard let xml = found else {
-            throw Problem.notFound("Expected a process definition with key '\(key)', but found none")
+            throw Problem.notFound("No process definition with key '\(key)' exists")
         }
         let response: Response = xml.isEmpty ? .done() : .bytes(xml, contentType: "text/xml")
         return try response.answering(call)

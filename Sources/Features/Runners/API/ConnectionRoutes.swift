@@ -108,7 +108,10 @@ enum ConnectionRoutes {
         try call.authorize { try $0.require(.useConnection, on: name) }
         let row = try await stored(name, tenantID: claim.tenantID, call)
         guard row.processes.isEmpty || row.processes.contains(claim.processID) else {
-            throw Problem.forbidden("Expected a process that may use '\(name)', but got '\(claim.processID)'")
+            throw Problem.forbidden(
+                "The process '\(claim.processID)' may not use the connection '\(name)'. Add it to the "
+                    + "connection's processes"
+            )
         }
         let connection = try opened(row, call)
         let user = Problem.shortened("\(claim.processID)/\(claim.elementID)", to: 256)
@@ -122,7 +125,7 @@ enum ConnectionRoutes {
 
     private static func stored(_ name: String, tenantID: String, _ call: Call) async throws -> ConnectionRecord {
         guard let found = try await call.rows(of: .connection, named: name, tenantID: tenantID).first else {
-            throw Problem.notFound("Expected a connection '\(name)', but there is none; see 'thalweg connections'")
+            throw Problem.notFound("No connection named '\(name)' exists. List them with 'thalweg connections'")
         }
         func value(_ field: String) -> ViewValue { found.values[View.connection.position(field)] }
         func text(_ field: String) -> String { if case .text(let text) = value(field) { text } else { "" } }
@@ -144,7 +147,7 @@ enum ConnectionRoutes {
             let secrets = row.sealed.isEmpty
                 ? Array("{}".utf8) : try call.secretBox().open(row.sealed, context: context(of: row))
         else {
-            throw Problem.secretsKey("the key that '\(row.name)' was saved with, but this node has another")
+            throw Problem.secretsKey("The connection '\(row.name)' was saved with a different secrets key")
         }
         return JSONValue(members: [
             "name": .string(row.name), "type": .string(row.type), "settings": try JSONParser.parse(row.settings),

@@ -55,7 +55,7 @@ enum WebhookRoutes {
         guard !sealed.isEmpty else { return ([], []) }
         let text = String(decoding: sealed, as: UTF8.self)
         guard let key = try call.secretBox().open(text, context: context(of: webhook)) else {
-            throw Problem.secretsKey("the key that the secret was saved with, but this node has another")
+            throw Problem.secretsKey("The webhook's secret was saved with a different secrets key")
         }
         return (sealed, key)
     }

@@ -66,7 +66,7 @@ extension Call {
     /// The key that secrets are encrypted with.
     package func secretBox() throws(Problem) -> SecretBox {
         guard let box = self.services[SecretBox.self] else {
-            throw .secretsKey("a key for secrets, but this node has none")
+            throw .secretsKey("This node has no key for secrets")
         }
         return box
     }

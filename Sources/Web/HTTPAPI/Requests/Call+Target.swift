@@ -35,8 +35,8 @@ extension Call {
             let name = pair.prefix { $0 != "=" }
             if known.contains(where: { $0 == name }) { continue }
             let names = known.map { "'\($0)'" }.joined(separator: " or ")
-            let expected = known.isEmpty ? "no query parameters" : "no query parameters but \(names)"
-            throw .invalid("Expected \(expected), but got \(Problem.quoted(name))")
+            let expected = known.isEmpty ? "no query parameters" : "only \(names)"
+            throw .invalid("Unknown query parameter \(Problem.quoted(name)). This operation takes \(expected)")
         }
     }
 

@@ -30,7 +30,7 @@ package struct MultipartBody {
             throw Problem(
                 status: 415,
                 title: "UNSUPPORTED_MEDIA_TYPE",
-                detail: "Expected a body of type 'multipart/form-data', but got \(found)"
+                detail: "The content type must be 'multipart/form-data', but the request has \(found)"
             )
         }
         let boundary = header.parameters.first { $0.name == "boundary" }?.value ?? ""

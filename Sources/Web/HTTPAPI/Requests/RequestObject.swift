@@ -33,10 +33,10 @@ package struct RequestObject {
         guard let allowed else { return }
         for member in self.members where !allowed.contains(member.key) {
             guard !allowed.isEmpty else {
-                throw .invalid("Expected no properties, but got \(Problem.quoted(path + member.key))")
+                throw .invalid("Unknown field \(Problem.quoted(path + member.key)). This request takes no fields")
             }
             let names = allowed.map { "'\($0)'" }.joined(separator: ", ")
-            throw .invalid("Expected one of the properties \(names), but got \(Problem.quoted(path + member.key))")
+            throw .invalid("Unknown field \(Problem.quoted(path + member.key)). Use one of \(names)")
         }
     }
 
@@ -63,12 +63,8 @@ package struct RequestObject {
     }
 
     private func mismatch(_ expected: String, _ name: String, _ range: Range<Int>?) -> Problem {
-        let found: String
-        if let range {
-            found = Self.kind(of: self.bytes[range.lowerBound])
-        } else {
-            found = self.members.contains { $0.key == name } ? "null" : "none"
-        }
+        guard let range else { return .invalid("The field '\(self.path)\(name)' is required, and must be \(expected)") }
+        let found = Self.kind(of: self.bytes[range.lowerBound])
         return .invalid("Expected \(expected) for '\(self.path)\(name)', but got \(found)")
     }
 
@@ -95,7 +91,7 @@ package struct RequestObject {
     package func requiredString(_ name: String) throws(Problem) -> String {
         guard let text = try self.string(name) else { throw self.mismatch("a string", name, nil) }
         guard !text.isEmpty else {
-            throw .invalid("Expected a string that is not empty for '\(self.path)\(name)', but got an empty one")
+            throw .invalid("The field '\(self.path)\(name)' must not be empty")
         }
         return text
     }

@@ -33,23 +33,27 @@ package struct Problem: Error, Hashable {
     }
 
     package static func noRow(_ view: View, _ key: Key) -> Problem {
-        .notFound("Expected a \(view.noun) with key '\(key)', but found none")
+        .notFound("No \(view.noun) with key '\(key)' exists")
     }
 
     static func unknownPath(_ path: Substring) -> Problem {
-        .notFound("Expected a path of this API, but got \(Self.quoted(path))")
+        .notFound(
+            "The path \(Self.quoted(path)) does not exist. /v2/openapi.json and /thalweg/v1/openapi.json list "
+                + "all paths"
+        )
     }
 
     package static func tooLarge(limit: Int) -> Problem {
         Problem(
             status: 413,
             title: "PAYLOAD_TOO_LARGE",
-            detail: "Expected a body of at most \(limit) bytes, but got a larger one"
+            detail: "The request body is larger than the limit of \(limit) bytes. Send less at once, or store "
+                + "large data as an object"
         )
     }
 
     static func tooSlow(limit: Duration) -> Problem {
-        let detail = "Expected the whole body within \(limit), but it has not come yet"
+        let detail = "The request body did not arrive within \(limit). Send the request again"
         return Problem(status: 408, title: "REQUEST_TIMEOUT", detail: detail)
     }
 
@@ -66,7 +70,7 @@ package struct Problem: Error, Hashable {
     }
 
     package static func secretsKey(_ text: String) -> Problem {
-        let detail = "Expected \(text); start all nodes with the same --secrets-key-file"
+        let detail = "\(text). Start all nodes with the same --secrets-key-file"
         return Problem(status: 409, title: "INVALID_STATE", detail: detail)
     }
 

@@ -187,7 +187,8 @@ extension Call {
             guard page.rows.count == pageSize || page.isCutShort, let last = page.rows.last else { return }
             guard count < Self.rowLimit else {
                 throw Problem.invalid(
-                    "Expected fewer than \(Self.rowLimit) rows to look through (\(view.noun)), but there are more"
+                    "This request would read more than \(Self.rowLimit) rows (\(view.noun)). Use a "
+                        + "narrower filter"
                 )
             }
             request.position = .after([last.values[0]])
@@ -211,7 +212,7 @@ extension Call {
     package func item(of view: View, named name: String, where filters: [SearchFilter]) async throws -> Response {
         let request = SearchRequest(view: view, filter: .all(filters), limit: 1)
         guard let row = try await self.page(request).rows.first else {
-            throw Problem.notFound("Expected a \(view.noun) \(Problem.quoted(name)), but found none")
+            throw Problem.notFound("No \(view.noun) named \(Problem.quoted(name)) exists")
         }
         return try Response.item(row, view).answering(self)
     }

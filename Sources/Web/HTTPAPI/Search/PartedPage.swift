@@ -8,7 +8,7 @@ package struct PartedPage {
     package static let pageBytes = 128 << 20
 
     package static let tooLarge = Problem.invalid(
-        "Expected a page of at most \(pageBytes >> 20) MiB, but this one has more; ask for fewer rows with 'page.limit'"
+        "The page is larger than \(pageBytes >> 20) MiB. Request fewer rows with 'page.limit'"
     )
 
     /// What to search next; nil when the page is complete.

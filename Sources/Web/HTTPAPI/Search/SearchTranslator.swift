@@ -80,7 +80,7 @@ package struct SearchTranslator {
     ) throws(Problem) {
         for member in object.members where !allowed.contains(member.key) {
             let names = allowed.map { "'\($0)'" }.joined(separator: ", ")
-            throw .invalid("Expected one of the properties \(names), but got \(Problem.quoted(path + member.key))")
+            throw .invalid("Unknown field \(Problem.quoted(path + member.key)). Use one of \(names)")
         }
     }
 }

@@ -76,8 +76,8 @@ final class APIResponder: Sendable {
             if response.status == 429 { response.fields.append(("Retry-After", "1")) }
         case .wrongMethod(let allowed):
             let detail =
-                "Expected \(allowed.joined(separator: " or ")) for \(Problem.quoted(path)), "
-                + "but got \(Problem.quoted(request.method.rawValue))"
+                "The method \(Problem.quoted(request.method.rawValue)) is not allowed for "
+                + "\(Problem.quoted(path)). Use \(allowed.joined(separator: " or "))"
             let problem = Problem(status: 405, title: "METHOD_NOT_ALLOWED", detail: detail, allowedMethods: allowed)
             response = problem.response(path: String(path))
         case .unknownPath:
@@ -122,7 +122,10 @@ final class APIResponder: Sendable {
             self.table.routes[position].isRateLimited,
             !self.addressRates.admits(peer.network, rate: rate)
         else { return }
-        throw .tooMany("Expected at most \(rate) requests a second from the address \(peer.address), but got more")
+        throw .tooMany(
+            "The address \(peer.address) has exceeded its limit of \(rate) requests per second. Retry in a "
+                + "second"
+        )
     }
 
     /// On a server with login: the same, with its entry in the audit log.
@@ -167,7 +170,7 @@ final class APIResponder: Sendable {
             let problem = Problem(
                 status: 500,
                 title: "INTERNAL_SERVER_ERROR",
-                detail: "The request failed by a fault of the server; its log says why"
+                detail: "The request failed because of an internal error. See the server's log"
             )
             return problem.response(path: String(call.request.target.path))
         }

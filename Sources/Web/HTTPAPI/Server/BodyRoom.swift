@@ -49,7 +49,7 @@ extension Problem {
     static let noRoomForBody = Problem(
         status: 503,
         title: "RESOURCE_EXHAUSTED",
-        detail: "Too many large requests are arriving at this node; try again"
+        detail: "This node is receiving too many large requests. Retry shortly"
     )
 
     static let spoolUnavailable = Problem(
@@ -61,6 +61,6 @@ extension Problem {
     static let noRoomForAnswer = Problem(
         status: 503,
         title: "RESOURCE_EXHAUSTED",
-        detail: "Too many large answers are waiting for their clients at this node; try again, or ask for less"
+        detail: "This node is sending too many large responses. Retry shortly, or request less"
     )
 }

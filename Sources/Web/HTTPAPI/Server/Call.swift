@@ -57,7 +57,8 @@ extension Call {
             throw Problem(
                 status: 415,
                 title: "UNSUPPORTED_MEDIA_TYPE",
-                detail: "Expected a body of type 'application/json', but got \(Problem.quoted(contentType))"
+                detail: "The content type \(Problem.quoted(contentType)) is not supported. Send 'Content-Type: "
+                    + "application/json'"
             )
         }
         return self.request.body
@@ -89,7 +90,7 @@ extension Call {
         guard let key = self.request.header("Idempotency-Key") else { return options }
         guard !key.isEmpty, key.utf8.count <= Self.idempotencyKeyLimit else {
             let limit = Self.idempotencyKeyLimit
-            throw .invalid("Expected an 'Idempotency-Key' of 1 to \(limit) bytes, but got \(key.utf8.count)")
+            throw .invalid("The 'Idempotency-Key' must have 1 to \(limit) bytes, not \(key.utf8.count)")
         }
         // Each caller has keys of its own, and so never meets another's receipt.
         options.idempotencyKey = self.access.map { "\($0.subject.utf8.count):\($0.subject):\(key)" } ?? key
@@ -122,9 +123,9 @@ extension Call {
         do {
             return try await ask()
         } catch InspectionFailure.noMember {
-            throw Problem.notFound("Expected a member of this cluster, but node \(node) is none")
+            throw Problem.notFound("Node \(node) is not a member of this cluster")
         } catch InspectionFailure.unreachable(let reason) {
-            throw Problem(status: 502, title: "BAD_GATEWAY", detail: "Node \(node) does not answer: \(reason).")
+            throw Problem(status: 502, title: "BAD_GATEWAY", detail: "Node \(node) is unreachable: \(reason).")
         }
     }
 
@@ -152,7 +153,8 @@ extension Call {
         guard let outcome else {
             // Not 401 or 403, on which workers give up: their rights may only have changed, or the node may be unsure.
             throw Self.deadlineExceeded(
-                "The wait was ended: the caller's rights have changed or cannot be confirmed",
+                "The wait was ended because the caller's permissions have changed or cannot be confirmed. "
+                    + "Send the request again",
                 nil
             )
         }
@@ -184,7 +186,7 @@ extension Call {
         Problem(
             status: 500,
             title: "INTERNAL_SERVER_ERROR",
-            detail: "Expected the answer that belongs to the command '\(name)', but got another one"
+            detail: "The command '\(name)' returned an unexpected result. Please report this with the server's log"
         )
     }
 

@@ -96,10 +96,10 @@ extension ConnectionHandler {
 }
 
 extension Problem {
-    static let cutOff = Problem.invalid("Expected the whole body, but it was cut off; nothing was stored")
+    static let cutOff = Problem.invalid("The request body was cut off, and nothing was stored. Send it again")
     static let shuttingDown = Problem(
         status: 503,
         title: "RESOURCE_EXHAUSTED",
-        detail: "This node is stopping; nothing was stored. Send it to another node"
+        detail: "This node is shutting down, and nothing was stored. Send the request to another node"
     )
 }

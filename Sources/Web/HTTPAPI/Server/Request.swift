@@ -47,8 +47,8 @@ package struct Request: Sendable {
         let name = String(decoding: bytes, as: UTF8.self).lowercased()
         guard names.contains(name) else {
             let detail =
-                "Expected a name of this server as the host, but got \(Problem.quoted(name)); if that is one, start "
-                + "the server with --allow-host and that name"
+                "The host name \(Problem.quoted(name)) is not allowed. If it is a name of this server, "
+                + "start the server with --allow-host and that name"
             throw Problem(status: 403, title: "FORBIDDEN", detail: detail)
         }
     }
@@ -60,7 +60,7 @@ package struct Request: Sendable {
         guard self.method != .GET, self.method != .HEAD, let origin = self.header("origin") else { return }
         let host = self.header("host")?.lowercased() ?? ""
         guard ["http://" + host, "https://" + host].contains(origin.lowercased()) else {
-            let detail = "Expected a page of this server, but got a request from one of \(Problem.quoted(origin))"
+            let detail = "Cross-origin requests are not allowed, and this one comes from \(Problem.quoted(origin))"
             throw Problem(status: 403, title: "FORBIDDEN", detail: detail)
         }
     }

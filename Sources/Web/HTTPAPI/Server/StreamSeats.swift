@@ -32,8 +32,8 @@ package final class StreamSeats: Sendable {
                 holder == nil || holders.count(where: { $0 == holder }) < Self.limitPerCaller
             else {
                 throw Problem.tooMany(
-                    "Expected at most \(Self.limit) event streams on a node and \(Self.limitPerCaller) of one caller, "
-                        + "but got more; close some, or ask another node"
+                    "Too many event streams are open: a node allows \(Self.limit), and "
+                        + "\(Self.limitPerCaller) per caller. Close some, or use another node"
                 )
             }
             holders.append(holder)

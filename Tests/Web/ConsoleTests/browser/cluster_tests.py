@@ -39,7 +39,7 @@ class ClusterTests(BrowserTest):
         self.picture(page, "alarms-after-a-kill")
         self.check_accessibility(page)
         self.go(page, f"cluster/log?node={cluster.nodes.index(leader) + 1}")
-        expect(page.locator(".problem")).to_contain_text("does not answer")
+        expect(page.locator(".problem")).to_contain_text("is unreachable")
         page.get_by_label("Node").select_option(str(cluster.nodes.index(survivor) + 1))
         expect(page.locator(".log")).to_be_visible()
 
@@ -50,7 +50,7 @@ class ClusterTests(BrowserTest):
         self.picture(page, "no-majority")
 
         survivor.kill()
-        expect(page.locator(".cluster-light")).to_contain_text("Node does not answer")
+        expect(page.locator(".cluster-light")).to_contain_text("Node is unreachable")
         expect(page.locator(".banner")).to_contain_text("As of")
         for node in cluster.nodes:
             node.launch()
@@ -65,15 +65,15 @@ class ClusterTests(BrowserTest):
         cluster = self.enterContext(Cluster("--log-format", "json", first=first))
         page = self.open(cluster.nodes[0], "cluster")
 
-        page.get_by_role("button", name="Have it lead").first.click()
-        answer(page, "Have it lead")
+        page.get_by_role("button", name="Make leader").first.click()
+        answer(page, "Make leader")
         self.expect_told(page, "leads.")
         self.go(page, "drills")
         press(page, "Rehearse it")
         answer(page, "Rehearse it")
         expect(page.locator("tbody .sign")).to_have_text(["Succeeded"] * 3)
         choose_file(page, "report.json", "[]")
-        expect(page.get_by_role("alert")).to_contain_text("no report")
+        expect(page.get_by_role("alert")).to_contain_text("not a drill report")
         self.go(page, "cluster/backups")
         press(page, "Back up now")
         expect(page.locator("tbody tr")).to_have_count(1)
@@ -88,7 +88,7 @@ class ClusterTests(BrowserTest):
         self.go(page, "alarms")
         press(page, "Test a channel")
         answer(page, "Test a channel")
-        self.expect_told(page, "has taken the test")
+        self.expect_told(page, "accepted the test")
         self.assertTrue(told.exists())
         press(page, "Plan a maintenance window")
         answer(page, "Plan a maintenance window", Alarms="node-3", From="2099-01-01T22:00", Comment="new disk")
@@ -119,7 +119,7 @@ class ClusterTests(BrowserTest):
             return reply.value.ok
 
         eventually(is_promoted)
-        self.expect_told(page, "Node 5 has a vote.")
+        self.expect_told(page, "Node 5 is now a voter.")
 
     def test_what_has_ended_the_server_twice_is_let_out_of_the_quarantine(self):
         node = self.enterContext(Node("--trap-element", "Task_Work"))
@@ -132,7 +132,7 @@ class ClusterTests(BrowserTest):
 
         press(page.locator(".card", has_text="Quarantine"), "Try again")
 
-        expect(page.get_by_text("Nothing is kept from being executed.")).to_be_visible()
+        expect(page.get_by_text("Nothing is quarantined.")).to_be_visible()
 
     @thorough
     def test_a_node_is_drained_and_a_group_is_added_and_moved(self):

@@ -110,7 +110,7 @@ class DiagramTests(BrowserTest):
         active = page.locator(".canvas .is-active")
 
         page.locator("[data-element=Task_ShipGoods]").click()
-        press(page, "Begin it")
+        press(page, "Activate it")
         expect(page.locator(".forecast")).to_have_text("Begins: Ship goods")
         answer(page, "Do it")
         expect(active).to_have_count(2)

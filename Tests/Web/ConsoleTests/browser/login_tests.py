@@ -67,7 +67,7 @@ class LoginTests(BrowserTest):
             self.go(page, path)
             expect(page.locator(".page :is(.button, [type=checkbox])"), path).to_have_count(0)
 
-        expect(page.locator("h1")).to_have_text("This page is not for you")
+        expect(page.locator("h1")).to_have_text("You have no permission for this page")
         self.assertEqual(self.api.search("audit-logs", actorId="rosa", result="FAIL"), [])
 
     def test_a_clerk_has_tasks_and_tokens_until_the_account_is_deleted(self):
@@ -181,4 +181,4 @@ class LoginTests(BrowserTest):
         expect(page.locator("tbody tr:not(:has-text('bob'))")).to_have_count(0)
         expect(page.locator("tbody tr").first).to_contain_text("DELETE /v2/users")
         press(page, "Check the chain")
-        expect(page.get_by_text("The chain is whole")).to_be_visible()
+        expect(page.get_by_text("The chain is intact")).to_be_visible()

@@ -86,8 +86,8 @@ class WorkTests(BrowserTest):
 
         page.get_by_label("Select all on this page").check()
         press(page, "Cancel instances")
-        expect(page.get_by_role("button", name="Cancel 25 for good")).to_be_disabled()
-        answer(page, "Cancel 25 for good", Type="25")
+        expect(page.get_by_role("button", name="Cancel 25 permanently")).to_be_disabled()
+        answer(page, "Cancel 25 permanently", Type="25")
 
         expect(page.get_by_text("No instances match.")).to_be_visible()
         press(page, "Forget the view Too many")

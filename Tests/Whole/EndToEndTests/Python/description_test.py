@@ -237,7 +237,7 @@ def compare_properties():
             case.path_parameters["adHocSubProcessInstanceKey"] = "1"
         if not (content := operation.definition.raw.get("requestBody", {}).get("content", {})):
             continue
-        found = re.match(r".*Expected one of the properties (.*), but got 'unknown'", send(case).text)
+        found = re.match(r".*Unknown field 'unknown'\. Use one of (.*)", send(case).text)
         if not found:
             continue
         compared += 1

@@ -285,7 +285,7 @@ extension Command.RehearseChange {
 
 /// The same words for what is not there and for what belongs to another tenant.
 private func unknown(_ noun: String, _ key: Key) -> Rejection {
-    Rejection(.notFound, "Expected \(noun) with key \(key), but there is none, or it has ended")
+    Rejection(.notFound, "The key \(key) does not belong to \(noun), or it has ended")
 }
 
 extension Access {

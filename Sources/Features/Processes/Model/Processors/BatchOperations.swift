@@ -145,7 +145,7 @@ extension Execution {
 
     private func knownBatchOperation(_ key: Key) throws -> BatchOperationRecord {
         if let operation = try state.batchOperation(key) { return operation }
-        throw Rejection(.notFound, "Expected a batch operation with key \(key), but there is none")
+        throw Rejection(.notFound, "No batch operation with key \(key) exists")
     }
 
     func controlBatchOperation(_ key: Key, _ action: BatchAction) throws -> Answer {

@@ -9,7 +9,7 @@ extension Execution {
     func deleteResource(_ key: Key, request: RequestID) throws -> Answer? {
         let isFile = try state.fileVersion(key).map { $0.deletedAt == nil } ?? false
         guard try isFile || state.definition(key).map({ $0.deletedAt == nil }) ?? false else {
-            throw Rejection(.notFound, "Expected a deployed definition or resource with key \(key), but there is none")
+            throw Rejection(.notFound, "No process definition or resource with key \(key) is deployed")
         }
         if let instance = try state.activeInstance(of: key) { throw Rejection.running(instance.key, of: key) }
         try withdraw(key, at: now)
@@ -56,8 +56,8 @@ extension Rejection {
     package static func running(_ instance: Key, of definition: Key) -> Rejection {
         Rejection(
             .invalidState,
-            "Expected no running instances of process definition \(definition) to delete it, but process instance "
-                + "\(instance) runs; cancel it, migrate it or let it end"
+            "Process definition \(definition) cannot be deleted while process instance \(instance) is "
+                + "running. Cancel or migrate the instance, or wait until it ends"
         )
     }
 }

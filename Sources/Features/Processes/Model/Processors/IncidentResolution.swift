@@ -4,7 +4,7 @@ extension Execution {
     /// Lets an instance go on where it stopped: the step that failed is run again.
     func resolveIncident(_ key: Key) throws -> Answer {
         guard let incident = try state.incident(key), !incident.isResolved else {
-            throw Rejection(.notFound, "Expected an active incident with key \(key), but there is none")
+            throw Rejection(.notFound, "No active incident with key \(key) exists. It may have been resolved")
         }
         if let subject = try quarantine(of: incident) {
             try emit(QuarantineLifted(subject: subject))
@@ -17,8 +17,7 @@ extension Execution {
             guard job.retries > 0 else {
                 throw Rejection(
                     .invalidState,
-                    "Expected job \(jobKey) to have retries left, but it has none; "
-                        + "update its retries, then resolve incident \(key)"
+                    "Job \(jobKey) has no retries left; update its retries, then resolve incident \(key)"
                 )
             }
             job.state = .activatable

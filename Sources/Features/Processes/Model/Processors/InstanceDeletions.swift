@@ -6,7 +6,7 @@ extension Execution {
     /// whoever asks has seen it in the history.
     func deleteInstance(_ key: Key) throws -> Answer {
         guard key.group == group, key.counter <= transaction.keyCounter else {
-            throw Rejection(.notFound, "Expected a process instance with key \(key), but there is none")
+            throw Rejection(.notFound, "No process instance with key \(key) exists")
         }
         if let record = try state.processInstance(key) {
             if let parent = record.parentInstanceKey {
@@ -19,7 +19,7 @@ extension Execution {
             guard record.state != .active else {
                 throw Rejection(
                     .invalidState,
-                    "Expected a process instance that has ended, but \(key) is active; cancel it first"
+                    "Process instance \(key) is still active. Cancel it first"
                 )
             }
         }

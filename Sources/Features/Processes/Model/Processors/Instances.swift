@@ -62,8 +62,8 @@ extension Execution {
         guard let holder else { return }
         throw Rejection(
             .alreadyExists,
-            "Expected a business id that is free in process '\(processID)', but instance \(holder) is running with "
-                + "'\(businessID)'"
+            "The business id '\(businessID)' is in use by the running instance \(holder) of process "
+                + "'\(processID)'"
         )
     }
 
@@ -92,8 +92,7 @@ extension Execution {
             guard let found = try state.definition(key), found.tenantID == tenantID, found.deletedAt == nil else {
                 throw Rejection(
                     .notFound,
-                    "Expected a process definition with key \(key), but there is none for tenant '\(tenantID)'; "
-                        + "deploy it first"
+                    "No process definition with key \(key) exists for tenant '\(tenantID)'; deploy it first"
                 )
             }
             return found
@@ -101,7 +100,7 @@ extension Execution {
             guard let found = try state.definition(processID: processID, version: version, tenantID: tenantID) else {
                 throw Rejection(
                     .notFound,
-                    "Expected version \(version) of process '\(processID)', but there is none for tenant '\(tenantID)'"
+                    "Process '\(processID)' has no version \(version) for tenant '\(tenantID)'"
                 )
             }
             return found
@@ -109,8 +108,8 @@ extension Execution {
             guard let found = try latestDefinition(processID: processID, tenantID: tenantID) else {
                 throw Rejection(
                     .notFound,
-                    "Expected a process with id '\(processID)', but none is deployed for tenant '\(tenantID)'; "
-                        + "deploy it first"
+                    "No process with id '\(processID)' is deployed for tenant '\(tenantID)'; deploy it "
+                        + "first"
                 )
             }
             return found
@@ -121,8 +120,8 @@ extension Execution {
         guard let start = process.model.noneStartEvent(of: 0) else {
             throw Rejection(
                 .invalidState,
-                "Expected a none start event in process '\(process.model.id)', but there is none; "
-                    + "it is started by a message or a timer"
+                "Process '\(process.model.id)' has no none start event. It starts only on an event, such "
+                    + "as a message or a timer"
             )
         }
         return start
@@ -232,7 +231,7 @@ extension Execution {
     /// Cancels a root instance.
     func cancelInstance(_ key: Key) throws -> Answer {
         guard let record = try state.processInstance(key), record.state == .active else {
-            throw Rejection(.notFound, "Expected an active process instance with key \(key), but there is none")
+            throw Rejection(.notFound, "No active process instance with key \(key) exists. It may have ended")
         }
         if let parent = record.parentInstanceKey {
             throw Rejection(
@@ -281,7 +280,7 @@ extension Execution {
         guard let record = try state.elementInstance(command.scope), !record.state.isFinal else {
             throw Rejection(
                 .notFound,
-                "Expected an active element instance with key \(command.scope), but there is none"
+                "No active element instance with key \(command.scope) exists. It may have ended"
             )
         }
         try checkNames(command.variables)

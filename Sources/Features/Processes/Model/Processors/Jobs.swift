@@ -285,7 +285,7 @@ extension Execution {
 
     func updateJob(_ key: Key, _ change: Command.JobChange, lease: String?) throws -> Answer {
         guard var job = try state.job(key), job.state != .completed, job.state != .canceled else {
-            throw Rejection(.notFound, "Expected a job with key \(key), but there is none")
+            throw Rejection(.notFound, "No job with key \(key) exists. Its instance may have ended")
         }
         try checkIsRunning(job.processInstanceKey)
         try checkLease(lease, of: job)
@@ -300,7 +300,7 @@ extension Execution {
             guard job.state == .activated else {
                 throw Rejection(
                     .invalidState,
-                    "Expected job \(key) to be with a worker to change its timeout, but it is not"
+                    "Job \(key) is not activated, so its timeout cannot be changed"
                 )
             }
             job.deadline = now.later(by: max(0, timeout))
@@ -347,18 +347,18 @@ extension Execution {
     /// answer wins.
     func openJob(_ key: Key, lease: String?) throws -> JobRecord {
         guard let job = try state.job(key) else {
-            throw Rejection(.notFound, "Expected a job with key \(key), but there is none")
+            throw Rejection(.notFound, "No job with key \(key) exists. Its instance may have ended")
         }
         switch job.state {
         case .completed, .canceled:
             throw Rejection(
                 .notFound,
-                "Expected an open job with key \(key), but it was \(job.state == .completed ? "completed" : "canceled")"
+                "Job \(key) was already \(job.state == .completed ? "completed" : "canceled")"
             )
         case .failed, .errorThrown:
             throw Rejection(
                 .invalidState,
-                "Expected job \(key) to be activatable or activated, but it has an incident; resolve it first"
+                "Job \(key) has an incident. Resolve it first"
             )
         case .backingOff:
             throw Rejection(
@@ -378,8 +378,7 @@ extension Execution {
         guard lease == expected, job.state == .activated else {
             throw Rejection(
                 .invalidState,
-                "Expected the lease of the last activation of job \(job.key), but got another one: "
-                    + "the job was handed out again"
+                "The lease of job \(job.key) is no longer valid, because the job was activated again"
             )
         }
     }

@@ -283,8 +283,8 @@ extension Rejection {
     static func nobodyWaits(for message: MessageRecord) -> Rejection {
         Rejection(
             .notFound,
-            "Expected something that waits for message '\(message.name)' with correlation key "
-                + "'\(message.correlationKey)', but there is nothing"
+            "Nothing is waiting for message '\(message.name)' with correlation key "
+                + "'\(message.correlationKey)'. To buffer it, publish it with a time to live"
         )
     }
 }

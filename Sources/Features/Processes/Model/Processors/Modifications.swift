@@ -67,7 +67,7 @@ extension Execution {
     /// An instance that runs.
     func changeable(_ key: Key) throws -> InstanceContext {
         guard let record = try state.processInstance(key), record.state == .active else {
-            throw Rejection(.notFound, "Expected an active process instance with key \(key), but there is none")
+            throw Rejection(.notFound, "No active process instance with key \(key) exists. It may have ended")
         }
         let instance = try instance(key)
         try checkIsRunning(instance)

@@ -64,10 +64,10 @@ extension Execution {
 
     func resume(_ key: Key) throws -> Answer {
         guard let record = try state.processInstance(key), record.state == .active else {
-            throw Rejection(.notFound, "Expected an active process instance with key \(key), but there is none")
+            throw Rejection(.notFound, "No active process instance with key \(key) exists. It may have ended")
         }
         guard record.suspendedAt != nil else {
-            throw Rejection(.invalidState, "Expected a suspended process instance, but \(key) is not suspended")
+            throw Rejection(.invalidState, "Process instance \(key) is not suspended")
         }
         try endSuspension(of: try instance(key))
         for called in try state.rows(SuspensionRecord.self).scan(SuspensionRecord.requested, [.key(key)]) {
@@ -135,7 +135,7 @@ extension Execution {
     private static func suspended(_ instance: Key) -> Rejection {
         Rejection(
             .invalidState,
-            "Expected a process instance that may go on, but process instance \(instance) is suspended; resume it first"
+            "Process instance \(instance) is suspended. Resume it first"
         )
     }
 }

@@ -9,12 +9,12 @@ extension Execution {
     /// - Throws: NOT_FOUND also for a task that has ended, as for jobs and incidents.
     private func openTask(_ key: Key) throws -> UserTaskRecord {
         guard let task = try state.userTask(key) else {
-            throw Rejection(.notFound, "Expected a user task with key \(key), but there is none")
+            throw Rejection(.notFound, "No user task with key \(key) exists. Its instance may have ended")
         }
         guard !task.state.isFinal else {
             throw Rejection(
                 .notFound,
-                "Expected an open user task with key \(key), but it was "
+                "User task \(key) was already "
                     + (task.state == .completed ? "completed" : "canceled")
             )
         }
@@ -76,8 +76,8 @@ extension Execution {
         if let current = task.assignee, !command.allowOverride {
             throw Rejection(
                 .invalidState,
-                "Expected user task \(key) to be unassigned, but it is assigned to '\(current)'; "
-                    + "allow to override it or unassign it first"
+                "User task \(key) is already assigned to '\(current)'. Unassign it first, or set "
+                    + "'allowOverride'"
             )
         }
         return try assign(task, to: command.assignee, action: command.action, or: "assign", as: request)

@@ -15,11 +15,11 @@ export const alarmTexts = {
         'Dieser Knoten hat keine Kanäle; niemand wird benachrichtigt. Starten Sie ihn mit --alarms.',
     ],
     'alarms.no-quorum': [
-        'Without a majority this node speaks for itself, and nothing can be acknowledged or silenced.',
+        'Without a quorum, these are only this node’s alarms, and none can be acknowledged or silenced.',
         'Ohne Mehrheit spricht dieser Knoten für sich; nichts lässt sich quittieren oder stummschalten.',
     ],
     'alarms.acknowledge': ['Acknowledge', 'Quittieren'],
-    'alarms.acknowledge-hint': ['Nobody is reminded of it any more.', 'Niemand wird mehr daran erinnert.'],
+    'alarms.acknowledge-hint': ['No further reminders are sent.', 'Niemand wird mehr daran erinnert.'],
     'alarms.acknowledged': ['The alarm is acknowledged.', 'Der Alarm ist quittiert.'],
     'alarms.silence': ['Silence', 'Stummschalten'],
     'alarms.window': ['Plan a maintenance window', 'Wartungsfenster planen'],
@@ -43,5 +43,5 @@ export const alarmTexts = {
     'alarms.notified': ['sent to {channels}', 'gesendet an {channels}'],
     'alarms.test': ['Test a channel', 'Kanal prüfen'],
     'alarms.channel': ['Channel', 'Kanal'],
-    'alarms.tested': ['The receiver has taken the test notification.', 'Der Empfänger hat die Probe angenommen.'],
+    'alarms.tested': ['The receiver accepted the test notification.', 'Der Empfänger hat die Probe angenommen.'],
 };

@@ -12,7 +12,7 @@ export const upkeepTexts = {
     'node.unreachable': ['Cut off from this node', 'Von diesem Knoten getrennt'],
     'nodes.add': ['Add a node', 'Knoten aufnehmen'],
     'nodes.add-hint': [
-        'Prepare and start it first, with “thalweg cluster join”. It begins without a vote.',
+        'Prepare and start it first, with “thalweg cluster join”. It joins as a learner.',
         'Bereiten Sie ihn erst mit “thalweg cluster join” vor und starten Sie ihn. Er beginnt ohne Stimme.',
     ],
     'nodes.address-hint': ['Host and port for other nodes', 'Rechner und Port für andere Knoten'],
@@ -22,10 +22,10 @@ export const upkeepTexts = {
         'Node {node} counts for majorities from now on.',
         'Knoten {node} zählt von nun an für Mehrheiten.',
     ],
-    'nodes.promoted': ['Node {node} has a vote.', 'Knoten {node} hat eine Stimme.'],
+    'nodes.promoted': ['Node {node} is now a voter.', 'Knoten {node} hat eine Stimme.'],
     'nodes.remove': ['Remove the node', 'Knoten entfernen'],
     'nodes.remove-question': [
-        'Node {node} leaves the cluster for good. {count} {count|voter that runs remains|voters that run remain}.',
+        'Node {node} leaves the cluster permanently. {count} running {count|voter remains|voters remain}.',
         'Knoten {node} verlässt den Cluster für immer. {count} {count|laufender mit Stimme bleibt|laufende mit ' +
             'Stimme bleiben}.',
     ],
@@ -41,12 +41,12 @@ export const upkeepTexts = {
     ],
     'placement.total': ['Groups in all', 'Gruppen insgesamt'],
     'placement.decided': [
-        'It is decided, and carried out step by step.',
+        'The change is accepted, and is carried out step by step.',
         'Es ist beschlossen und wird Schritt für Schritt ausgeführt.',
     ],
     'placement.drain': ['Drain', 'Räumen'],
     'placement.drain-hint': [
-        '{count} {count|replica moves|replicas move} from node {node} to others, while all goes on.',
+        '{count} {count|replica moves|replicas move} from node {node} to others, without downtime.',
         '{count} {count|Kopie zieht|Kopien ziehen} im laufenden Betrieb von Knoten {node} auf andere um.',
     ],
     'placement.undrain': ['Stop draining', 'Nicht mehr räumen'],
@@ -76,7 +76,7 @@ export const upkeepTexts = {
         'Dieser Knoten sichert nicht. Starten Sie ihn mit --backup-dir, oder fragen Sie den, der es tut.',
     ],
     'backups.take': ['Back up now', 'Jetzt sichern'],
-    'backups.begun': ['The backup has begun.', 'Die Sicherung hat begonnen.'],
+    'backups.begun': ['The backup has started.', 'Die Sicherung hat begonnen.'],
     'backups.folder': ['Folder', 'Ordner'],
     'backups.archived': ['Log last archived', 'Log zuletzt archiviert'],
     'backups.running': ['Copied so far', 'Bisher kopiert'],
@@ -99,12 +99,12 @@ export const upkeepTexts = {
     ],
     'drills.rehearse': ['Rehearse it', 'Proben'],
     'drills.rehearse-question': [
-        'The lead of all groups goes to {count} other {count|node|nodes} in turn, then back to node {node}. Keep ' +
-            'this tab open.',
+        'Leadership of all groups moves to {count} other {count|node|nodes} in turn, then back to node {node}. ' +
+            'Keep this tab open.',
         'Die Führung aller Gruppen geht reihum an {count} {count|anderen|andere} Knoten, dann zurück an Knoten ' +
             '{node}. Lassen Sie den Tab offen.',
     ],
-    'drills.takes-over': ['Node {node} takes the lead', 'Knoten {node} übernimmt die Führung'],
+    'drills.takes-over': ['Node {node} becomes the leader', 'Knoten {node} übernimmt die Führung'],
     'drills.gap': ['reads waited for at most {duration}', 'Abfragen warteten höchstens {duration}'],
     'drills.expected': ['Expected', 'Erwartet'],
     'drills.found': ['Found', 'Gefunden'],
@@ -114,11 +114,11 @@ export const upkeepTexts = {
         'Wählen Sie die report.json einer Übung. Sie bleibt in Ihrem Browser.',
     ],
     'drills.unreadable': [
-        'This is no report of a drill. Choose the file report.json.',
+        'This is not a drill report. Choose the file report.json.',
         'Das ist kein Bericht einer Übung. Wählen Sie die Datei report.json.',
     ],
     'drills.report': ['Report of “{name}”', 'Bericht von „{name}“'],
-    'drills.recovered': ['went on after {duration}', 'ging nach {duration} weiter'],
+    'drills.recovered': ['recovered after {duration}', 'ging nach {duration} weiter'],
     'drills.commands': ['Commands acknowledged', 'Bestätigte Befehle'],
     'drills.longest-gap': ['Longest gap', 'Längste Lücke'],
     'column.node': ['Node', 'Knoten'],
@@ -135,7 +135,7 @@ export const upkeepTexts = {
     'column.behind': ['Behind', 'Zurück'],
     'page.cluster': ['Cluster', 'Cluster'],
     'quarantine.title': ['Quarantine', 'Quarantäne'],
-    'quarantine.none': ['Nothing is kept from being executed.', 'Nichts wird von der Ausführung ferngehalten.'],
+    'quarantine.none': ['Nothing is quarantined.', 'Nichts wird von der Ausführung ferngehalten.'],
     'quarantine.lift': ['Try again', 'Erneut versuchen'],
     'quarantine.lifted': ['It is tried again.', 'Es wird erneut versucht.'],
 };

@@ -20,14 +20,14 @@ export const fleetTexts = {
     'fleet.addresses': ['Addresses of its nodes', 'Adressen seiner Knoten'],
     'fleet.allowed': ['With commas between them. Allowed: {list}', 'Durch Kommas getrennt. Erlaubt: {list}'],
     'fleet.token-hint': [
-        'Every administrator here gets its rights. It is never shown again.',
+        'Every administrator here gets its permissions. It is never shown again.',
         'Jeder Administrator hier erhält seine Rechte. Es wird nie wieder gezeigt.',
     ],
     'fleet.colour': ['Colour', 'Farbe'],
-    'fleet.authority': ['Certificate of its authority, as PEM', 'Zertifikat seiner Ausstellerin, als PEM'],
+    'fleet.authority': ['Its CA certificate, as PEM', 'Zertifikat seiner Ausstellerin, als PEM'],
     'fleet.remove': ['Remove {name} from the fleet', '{name} aus der Flotte entfernen'],
     'fleet.remove-question': [
-        'This node forgets its address and token. The cluster itself goes on.',
+        'This node deletes its address and token. The cluster itself keeps running.',
         'Dieser Knoten vergisst Adresse und Token. Der Cluster selbst läuft weiter.',
     ],
     'fleet.removed': ['The cluster is removed from the fleet.', 'Der Cluster ist aus der Flotte entfernt.'],

@@ -19,8 +19,8 @@ export const accountTexts = {
     'accounts.claimName': ['Claim', 'Claim'],
     'accounts.claimValue': ['Value', 'Wert'],
     'accounts.rule-hint': [
-        'The rule stands for every token of the identity provider whose claim has this value. Give it rights by ' +
-            'making it a member of a role, group or tenant.',
+        'The rule matches every token of the identity provider whose claim has this value. To give it ' +
+            'permissions, add it to a role, group or tenant.',
         'Die Regel steht für jedes Token des Identitätsdienstes, dessen Claim diesen Wert hat. Rechte erhält sie ' +
             'als Mitglied einer Rolle, einer Gruppe oder eines Mandanten.',
     ],
@@ -28,22 +28,19 @@ export const accountTexts = {
         'At least 8 characters. A user without one can only use tokens.',
         'Mindestens 8 Zeichen. Wer keines hat, kann nur Token nutzen.',
     ],
-    'accounts.password-kept': [
-        'Leave it empty to keep the present one.',
-        'Leer lassen, um das bisherige zu behalten.',
-    ],
+    'accounts.password-kept': ['Leave it empty to keep the current one.', 'Leer lassen, um das bisherige zu behalten.'],
     'accounts.saved': ['It is saved.', 'Es ist gespeichert.'],
     'accounts.delete': ['Delete {name}', '{name} löschen'],
     'accounts.delete-user': [
-        'The user’s tokens, sessions and rights end at once.',
+        'The user’s tokens, sessions and permissions are revoked immediately.',
         'Token, Sitzungen und Rechte des Benutzers enden sofort.',
     ],
     'accounts.delete-rule': [
-        'Tokens that match it lose at once what they had through it.',
+        'Tokens that match it immediately lose the permissions that it grants.',
         'Passende Token verlieren sofort, was sie dadurch hatten.',
     ],
     'accounts.delete-other': [
-        '{number} {count|member loses|members lose} at once what it gives.',
+        '{number} {count|member loses|members lose} the permissions that it grants.',
         '{number} {count|Mitglied verliert|Mitglieder verlieren} sofort alle Rechte daraus.',
     ],
     'accounts.deleted': ['It is deleted.', 'Es ist gelöscht.'],
@@ -59,17 +56,17 @@ export const accountTexts = {
     ],
     'accounts.withdraw': ['Withdraw', 'Entziehen'],
     'accounts.ready-hint': [
-        'To see what a ready role may do, type its name, such as operator.',
+        'To see the permissions of a built-in role, type its name, such as operator.',
         'Was eine fertige Rolle darf, zeigt ihr Name im Filter, etwa operator.',
     ],
-    'quotas.requestsPerSecond': ['Requests a second, on each node', 'Anfragen pro Sekunde, je Knoten'],
+    'quotas.requestsPerSecond': ['Requests per second, on each node', 'Anfragen pro Sekunde, je Knoten'],
     'quotas.runningInstances': ['Running instances', 'Laufende Instanzen'],
     'quotas.storedBytes': ['Stored bytes', 'Gespeicherte Bytes'],
     'quotas.none': ['no limit', 'unbegrenzt'],
     'quotas.full': ['full', 'voll'],
     'quotas.change': ['Set the quotas of {name}', 'Kontingente von {name} festlegen'],
     'quotas.change-hint': [
-        'An empty field means no limit. A full tenant can start nothing; what runs goes on.',
+        'An empty field means no limit. A tenant at its quota cannot start instances; running ones continue.',
         'Ein leeres Feld heißt: unbegrenzt. Ein voller Mandant kann nichts starten; was läuft, läuft weiter.',
     ],
     'quotas.no-tenants': [
@@ -82,7 +79,7 @@ export const accountTexts = {
     'tokens.copy': ['Copy', 'Kopieren'],
     'tokens.purpose': ['What it is for', 'Wofür es ist'],
     'tokens.lifetime': ['Valid for', 'Gültig für'],
-    'tokens.password': ['Your present password', 'Ihr bisheriges Passwort'],
+    'tokens.password': ['Your current password', 'Ihr bisheriges Passwort'],
     'tokens.new-password': ['New password', 'Neues Passwort'],
     'tokens.change-password': ['Change your password', 'Eigenes Passwort ändern'],
     'tokens.session': ['Session in a browser', 'Sitzung im Browser'],
@@ -103,7 +100,7 @@ export const accountTexts = {
     'audit.none': ['No entries match.', 'Keine Einträge passen.'],
     'audit.verify': ['Check the chain', 'Kette prüfen'],
     'audit.whole': [
-        'The chain is whole: no entry was changed or taken out.',
+        'The chain is intact: no entry was changed or removed.',
         'Die Kette ist heil: Kein Eintrag wurde geändert oder entfernt.',
     ],
     'outcome.SUCCESS': ['Succeeded', 'Gelungen'],

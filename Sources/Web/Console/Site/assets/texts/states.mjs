@@ -66,7 +66,7 @@ export const stateTexts = {
         'Stellen Sie den aufgerufenen Prozess bereit und versuchen Sie es erneut.',
     ],
     'advice.UNHANDLED_ERROR_EVENT': [
-        'Have the worker answer otherwise, or migrate to a version that catches the error.',
+        'Change the error that the worker throws, or migrate to a version that catches it.',
         'Lassen Sie den Worker anders antworten, oder migrieren Sie auf eine Version, die den Fehler auffängt.',
     ],
     'advice.other': [
@@ -74,32 +74,32 @@ export const stateTexts = {
         'Setzen Sie die fehlende oder falsche Variable und versuchen Sie es erneut.',
     ],
     'problem.page': [
-        'This page met something it did not expect: {detail}. Please load it again.',
+        'This page failed with an unexpected error: {detail}. Please reload it.',
         'Diese Seite traf auf etwas Unerwartetes: {detail}. Bitte neu laden.',
     ],
     'problem.0': [
-        'This node does not answer. The page asks again by itself; if that lasts, open another node of the cluster.',
+        'This node is not responding. The page retries automatically; if that lasts, open another node of the cluster.',
         'Dieser Knoten antwortet nicht. Die Seite fragt selbst weiter; sonst öffnen Sie einen anderen Knoten.',
     ],
     'problem.400': [
-        'Nothing was done. Mend what is named and try again.',
+        'Nothing was changed. Correct the input and try again.',
         'Nichts wurde getan. Bitte berichtigen und wiederholen.',
     ],
     'problem.401': ['Please sign in again; what you typed stays.', 'Bitte neu anmelden; Ihre Eingaben bleiben.'],
-    'problem.403': ['Ask an administrator for this right.', 'Bitten Sie die Verwaltung um dieses Recht.'],
+    'problem.403': ['Ask an administrator for this permission.', 'Bitten Sie die Verwaltung um dieses Recht.'],
     'problem.404': ['It may have ended in the meantime.', 'Vielleicht ist es inzwischen beendet.'],
     'problem.409': [
-        'That cannot be done as things stand. Look at them, then decide again.',
+        'That is not possible in the current state. Check the state, then try again.',
         'So, wie die Dinge stehen, geht das nicht. Sehen Sie nach und entscheiden Sie neu.',
     ],
     'problem.413': ['Send less at once.', 'Bitte weniger auf einmal senden.'],
-    'problem.502': ['The page asks again by itself.', 'Die Seite fragt selbst wieder nach.'],
+    'problem.502': ['The page retries automatically.', 'Die Seite fragt selbst wieder nach.'],
     'problem.503': [
-        'The cluster takes no commands just now. Try again in a moment; the page “Cluster” says more.',
+        'The cluster is not accepting commands right now. Try again shortly; the page “Cluster” has details.',
         'Der Cluster nimmt gerade keine Befehle an. Gleich noch einmal versuchen; die Seite „Cluster“ sagt mehr.',
     ],
     'problem.504': [
-        'It may still be done. Look at the state before you try again.',
+        'The change may still take effect. Check the state before you try again.',
         'Es kann noch geschehen. Sehen Sie nach, bevor Sie es wiederholen.',
     ],
     'problem.other': ['(Status {status})', '(Status {status})'],
