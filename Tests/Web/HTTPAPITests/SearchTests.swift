@@ -201,11 +201,26 @@ private let filters: [FilterCase] = [
         .processInstance,
         instances,
         #"{"processInstanceKey":{"$in":[]},"processDefinitionId":{"$notIn":[]},"state":{},"$or":[]}"#,
-        [
-            .compare(field: 0, .in, values: []),
-            .compare(field: View.processInstance.position("processDefinitionId"), .notIn, values: []),
-            .any([]),
-        ]
+        [.compare(field: 0, .in, values: [])]
+    ),
+    // Camunda's Java client sends the lists that are not set as empty ones.
+    FilterCase(
+        .processInstance,
+        instances,
+        #"{"processInstanceKey":{"$eq":"7","$in":[],"$notIn":[]},"variables":[],"tags":[],"$or":[]}"#,
+        [field(.processInstance, "processInstanceKey", .equal, .integer(7))]
+    ),
+    FilterCase(
+        .processInstance,
+        instances,
+        #"{"processInstanceKey":{"$in":[],"$notIn":[]},"businessId":{"$in":[],"$notIn":["a"]}}"#,
+        [field(.processInstance, "processInstanceKey", .in), field(.processInstance, "businessId", .notIn, .text("a"))]
+    ),
+    FilterCase(
+        .userTask,
+        "/v2/user-tasks/search",
+        #"{"candidateUser":{"$eq":"a","$in":[],"$notIn":[]},"localVariables":[],"processInstanceVariables":[]}"#,
+        [.element(field: View.userTask.position("candidateUsers"), values: [.text("a")])]
     ),
     FilterCase(
         .processInstance,

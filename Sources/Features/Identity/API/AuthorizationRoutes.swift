@@ -136,7 +136,7 @@ enum AuthorizationRoutes {
             return bytes
         }
         for name in ["resourceId", "resourcePropertyName"] {
-            guard let list = filter.remove(name + "s"), !list.isNull else { continue }
+            guard let list = filter.remove(name + "s"), !list.isNull, list != .array([]) else { continue }
             filter.set(name, JSONValue(members: ["$in": list]))
         }
         body.set("filter", .object(filter))

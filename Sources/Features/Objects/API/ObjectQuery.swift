@@ -80,7 +80,7 @@ struct ObjectQuery {
             }
             return term
         }
-        return try (given.objectValue?.members ?? [.init(key: "$eq", value: given)]).flatMap {
+        return try (given.objectValue?.operators ?? [.init(key: "$eq", value: given)]).flatMap {
             member -> [SearchFilter] in
             switch (Self.operators[member.key], member.value) {
             case (.exists?, .bool(let flag)): return [.compare(field: field, .exists, values: [.integer(flag ? 1 : 0)])]

@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 import StateMachine
 
 /// Reads the condition on one property of a filter: a bare value, or an object of operators that must all hold.
@@ -21,7 +21,7 @@ struct FilterCondition {
         guard case .object(let object) = value else { return [(.equal, [try self.value(value)])] }
         let allowed = self.allowedOperators
         var comparisons: [(operator: ComparisonOperator, values: [ViewValue])] = []
-        for member in object.members {
+        for member in object.operators {
             guard let known = Self.operatorNames.first(where: { $0.name == member.key }), allowed.contains(known.name)
             else {
                 throw .invalid(
@@ -59,7 +59,6 @@ struct FilterCondition {
             return [.integer(flag ? 1 : 0)]
         case .in, .notIn:
             guard let elements = value.arrayValue else { throw self.mismatch("an array", value, operatorName) }
-            // An empty list is one that nothing is in.
             guard elements.count <= Self.listLimit else {
                 throw .invalid(
                     "Expected at most \(Self.listLimit) elements for '\(self.name).\(operatorName)', "
@@ -126,5 +125,14 @@ struct FilterCondition {
 
     private func mismatch(_ expected: String, _ value: JSONValue) -> Problem {
         .invalid("Expected \(expected) for '\(self.name)', but got \(value.kindName)")
+    }
+}
+
+extension JSONObject {
+    /// The operators of a condition. Camunda's Java client sends the lists that its caller has not set as `[]`, so
+    /// those are left out. An empty `$in` with nothing else stays, and matches no row.
+    package var operators: [Member] {
+        let members = self.members.filter { $0.key != "$notIn" || $0.value != .array([]) }
+        return members.count == 1 ? members : members.filter { $0.key != "$in" || $0.value != .array([]) }
     }
 }

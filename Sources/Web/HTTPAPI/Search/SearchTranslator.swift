@@ -100,7 +100,7 @@ extension SearchTranslator {
         var related: [(view: View, conditions: [SearchFilter])] = []
         for member in object.members {
             if member.key == "$or" {
-                conditions.append(try self.alternatives(member.value, path + "$or"))
+                if member.value != .array([]) { conditions.append(try self.alternatives(member.value, path + "$or")) }
                 continue
             }
             guard let rule = self.schema.filters.first(where: { $0.name == member.key })?.rule else { continue }
@@ -169,6 +169,8 @@ extension SearchTranslator {
         case .listMember(let field): return try self.listMember(value, field, name)
         case .ofRoute: return []
         case .unsupported:
+            // Clients send lists that are not set as empty ones.
+            if value == .array([]) { return [] }
             throw .invalid("The filter property '\(name)' is not supported by this version of Thalweg")
         }
     }
