@@ -1,13 +1,12 @@
 package import Gateway
+import StateMachine
 
 /// Where and within which bounds the API is served. Which addresses are safe is decided by the caller.
 package struct HTTPAPIConfiguration: Sendable {
     /// Bounds for what clients may send and for how long they may wait.
     package struct Limits: Hashable, Sendable {
-        /// Size of a JSON body in bytes; a larger one is answered with 413.
-        package var jsonBodyBytes = 4 << 20
-        /// Size of a deployment's body in bytes. Its files go into one entry of the log, so more would be of no use.
-        package var multipartBodyBytes = 4 << 20
+        /// Size of a body in bytes; a larger one is answered with 413.
+        package var bodyBytes = RequestSize.byteLimit
         /// Arrays and objects that may be open at once in a JSON body.
         package var jsonDepth = 128
         /// Size of all header fields of a request in bytes.

@@ -224,7 +224,7 @@ private let inputs: [BadInput] = [
 
     @Test func `a body that is too large is refused`() async throws {
         var limits = HTTPAPIConfiguration.Limits()
-        limits.jsonBodyBytes = 100_000
+        limits.bodyBytes = 100_000
         let gateway = ScriptedGateway(.made(key: Key(1), tenantID: "<default>"))
         let fill = String(repeating: "x", count: 100_000 - #"{"name":""}"#.utf8.count)
 

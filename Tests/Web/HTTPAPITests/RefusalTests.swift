@@ -61,7 +61,7 @@ import Testing
 
     @Test func `a body in chunks is refused as soon as it is too large`() async throws {
         var limits = HTTPAPIConfiguration.Limits()
-        limits.jsonBodyBytes = 10
+        limits.bodyBytes = 10
         let head = Self.echo + "Transfer-Encoding: chunked\r\n\r\n8\r\n{      }\r\n3\r\n   \r\n"
         try await Self.exchange(head, limits: limits) { connection async throws in
             try await connection.receiveAll()

@@ -40,14 +40,14 @@ final class APIResponder: Sendable {
         var limits = self.backend.configuration.limits
         if case .found(let route, _) = match {
             use = self.table.routes[route].body
-            if use == .event { limits.jsonBodyBytes = BodyUse.eventBytes }
-            if use == .json, case .open = self.table.routes[route].need { limits.jsonBodyBytes = Self.openBodyBytes }
+            if use == .event { limits.bodyBytes = BodyUse.eventBytes }
+            if use == .json, case .open = self.table.routes[route].need { limits.bodyBytes = Self.openBodyBytes }
         }
         return Target(
             path: path,
             query: query,
             match: match,
-            bodyLimit: use == .multipart ? limits.multipartBodyBytes : limits.jsonBodyBytes,
+            bodyLimit: limits.bodyBytes,
             keepsBody: use != .ignored,
             mayStream: use == .stream
         )

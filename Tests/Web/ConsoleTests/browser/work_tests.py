@@ -269,7 +269,7 @@ class WorkTests(BrowserTest):
         self.assertTrue(all(a["x"] + a["width"] < b["x"] for a, b in zip(boxes, boxes[1:])), boxes)
 
     def test_ten_megabytes_of_variables_are_shown_by_their_beginnings(self):
-        # No request may have more than 4 MiB.
+        # No request may have more than 3 MiB of variables.
         instance = self.api.start("one-task")
         for name in "abcde":
             self.api.ask("PUT", f"/v2/element-instances/{instance}/variables", {"variables": {name: "x" * 2_000_000}})

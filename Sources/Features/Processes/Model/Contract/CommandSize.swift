@@ -5,8 +5,8 @@ package enum CommandSize {
     package static let variableLimit = 10_000
     /// Variables of one command, by bytes of names and values.
     package static let variableBytes = 3 << 20
-    /// Files of one deployment, by bytes of names and contents. An entry has 4 MiB.
-    package static let deploymentBytes = (4 << 20) - (128 << 10)
+    /// Files of one deployment, by bytes of names and contents.
+    package static let deploymentBytes = RequestSize.byteLimit
 
     static func refusal(of document: VariableDocument) -> Rejection? {
         guard document.entries.count <= variableLimit else {
