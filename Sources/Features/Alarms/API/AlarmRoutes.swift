@@ -24,6 +24,7 @@ enum AlarmRoutes {
             needs: .cluster(.readSystem),
             query: ["all?": .boolean],
             gives: ["items": [alarmShape], "silences": [silenceShape], "channels": [.text], "noQuorum": .boolean],
+            note: "`all` includes cleared alarms",
             handler: list
         ),
         Route(
@@ -32,6 +33,7 @@ enum AlarmRoutes {
             "Follow the list of alarms",
             needs: .cluster(.readSystem),
             answers: [.other("text/event-stream")],
+            note: "Each event is named `alarms` and has the whole list",
             handler: stream
         ),
         Route(

@@ -21,6 +21,7 @@ enum NodeHealthRoutes {
             "List all nodes as this one sees them",
             needs: .cluster(.readSystem),
             gives: ["seenBy": .integer, "quorum": .boolean, "items": [nodeShape]],
+            note: "As of each member's last heartbeat",
             handler: list
         )
     ]

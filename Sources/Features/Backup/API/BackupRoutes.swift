@@ -23,6 +23,7 @@ enum BackupRoutes {
             audit: .cluster.action("CREATE"),
             takes: [:],
             gives: statusShape,
+            note: "409 without `--backup-dir`",
             handler: request
         ),
         Route(

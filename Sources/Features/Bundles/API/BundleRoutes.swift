@@ -26,6 +26,7 @@ package enum BundleRoutes {
             "Get the file of a deployed bundle",
             needs: .login,
             answers: [.other("application/yaml")],
+            note: "Needs permission to read its definition",
             handler: source
         ),
     ]

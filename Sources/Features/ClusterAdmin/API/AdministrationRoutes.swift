@@ -59,6 +59,7 @@ enum AdministrationRoutes {
             "Give a learner its vote",
             needs: .cluster(.updateSystem),
             takes: [:],
+            note: "409 `NOT_CAUGHT_UP` if it is still behind",
             handler: promote
         ),
         Route(
@@ -66,6 +67,7 @@ enum AdministrationRoutes {
             "/thalweg/v1/cluster/members/{nodeId}",
             "Remove a member",
             needs: .cluster(.updateSystem),
+            note: "409 if no majority would be left",
             handler: remove
         ),
         Route(

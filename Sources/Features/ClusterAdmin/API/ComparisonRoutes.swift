@@ -39,6 +39,7 @@ enum ComparisonRoutes {
                 "timeoutSeconds?": .integer(in: 1...600),
             ],
             gives: .named("Comparison", comparisonShape),
+            note: "See [troubleshooting](../guides/troubleshooting.md)",
             handler: begin
         ),
         Route(

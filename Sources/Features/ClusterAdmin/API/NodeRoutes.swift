@@ -18,6 +18,7 @@ enum NodeRoutes {
                 "nodeId": .integer, "startedAt": .date, "certificatesExpireAt": .date.orNull,
                 "diskAvailableBytes diskTotalBytes memoryResidentBytes memoryLimitBytes": .integer.orNull,
             ],
+            note: "502 if it is unreachable",
             handler: figures
         ),
         // Lines name things of all tenants.
@@ -28,6 +29,7 @@ enum NodeRoutes {
             needs: .administrator,
             query: ["after?": .integer(from: 0)],
             gives: ["items": [["number": .integer, "level text": .text]]],
+            note: "At most 1,000; `after` continues from a line",
             handler: log
         ),
     ]

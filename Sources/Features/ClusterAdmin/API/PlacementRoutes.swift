@@ -34,6 +34,7 @@ enum PlacementRoutes {
             "Get which nodes have which groups",
             needs: .cluster(.readSystem),
             gives: placementShape,
+            note: "`isSettled` covers replicas and slots, not leaders",
             handler: show
         ),
         Route(

@@ -25,6 +25,7 @@ enum FleetRoutes {
             "Add another cluster, or replace one",
             needs: .administrator,
             takes: ["addresses": [.text], "token? colour? authority?": .text],
+            note: "It must be reachable",
             handler: translating(add)
         ),
         Route(
@@ -41,6 +42,7 @@ enum FleetRoutes {
             "Pass on the GET that the header Thalweg-Request names",
             needs: .administrator,
             answers: relayed,
+            note: "502 if the cluster is unreachable or rejects the token",
             handler: translating { try await relay($0, allowing: { $0.method == "GET" }) }
         ),
         Route(
@@ -49,6 +51,7 @@ enum FleetRoutes {
             "Pass on the search that Thalweg-Request names",
             needs: .administrator,
             answers: relayed,
+            note: "For example `Thalweg-Request: POST /v2/jobs/search`",
             handler: translating { try await relay($0, allowing: \.isRead) }
         ),
         Route(

@@ -46,7 +46,15 @@ enum LoginRoutes {
             takes: ["username password": .name],
             handler: logIn
         ),
-        Route(.DELETE, "/thalweg/v1/session", "Log a browser out", needs: .login, audit: .session, handler: logOut),
+        Route(
+            .DELETE,
+            "/thalweg/v1/session",
+            "Log a browser out",
+            needs: .login,
+            audit: .session,
+            note: "Needs the session's cookie",
+            handler: logOut
+        ),
         Route(
             .POST,
             "/thalweg/v1/tokens",
@@ -56,6 +64,7 @@ enum LoginRoutes {
             takes: ["username? name?": .text, "expiresInSeconds?": .integer(from: 1)],
             gives: .item(newTokenView),
             status: 201,
+            note: "Needs your password, or `UPDATE` on the `USER`",
             handler: createToken
         ),
         Route(
@@ -68,7 +77,14 @@ enum LoginRoutes {
             gives: .page(tokenView),
             handler: searchTokens
         ),
-        Route(.DELETE, "/thalweg/v1/tokens/{tokenId}", "Revoke a token", needs: .login, audit: .user) {
+        Route(
+            .DELETE,
+            "/thalweg/v1/tokens/{tokenId}",
+            "Revoke a token",
+            needs: .login,
+            audit: .user,
+            note: "Needs to be its user, or `UPDATE` on the `USER`"
+        ) {
             try await $0.change(.revoke(tokenID: String($0.parameter)))
         },
     ]

@@ -20,7 +20,13 @@ enum ObjectRoutes {
     ]
 
     static let routes: [Route] = [
-        Route.search("/thalweg/v1/objects/search", .object, needs: .login, audit: .resource),
+        Route.search(
+            "/thalweg/v1/objects/search",
+            .object,
+            needs: .login,
+            audit: .resource,
+            note: "Finds versions, without their content; filter by `isLatest`"
+        ),
         Route.search("/thalweg/v1/collections/search", .collection, needs: .login, audit: .resource),
         Route(
             .PUT,
@@ -34,6 +40,7 @@ enum ObjectRoutes {
                 "fileName? processDefinitionId?": .name, "processInstanceKey?": .key,
             ]),
             answers: [.json(item), .json(item, status: 201)],
+            note: "201 for the first version",
             handler: put
         ).withStrictQuery,
         Route(
@@ -43,7 +50,8 @@ enum ObjectRoutes {
             needs: .oneOf([.readObject]),
             audit: .resource,
             query: reading.and(version),
-            answers: content
+            answers: content,
+            note: "One range only; responds with `ETag` and `Thalweg-Version`"
         ) { try await $0.content(of: found($0)) }.withStrictQuery,
         Route(
             .GET,
@@ -71,6 +79,7 @@ enum ObjectRoutes {
             audit: .resource,
             takes: lifetime.and(["indexes?": [.name], "keepVersions?": .integer(in: ObjectLimits.versions)]),
             query: .inTenant,
+            note: "Also needs `CREATE`",
             handler: configure
         ).withStrictQuery,
         Route(
@@ -88,7 +97,8 @@ enum ObjectRoutes {
             "Delete a collection that is empty",
             needs: .oneOf([.deleteObject]),
             audit: .resource,
-            query: .inTenant
+            query: .inTenant,
+            note: "Also needs `CREATE`; 409 unless it is empty"
         ) { try await $0.perform(Command(DeleteCollection(collectionName($0), tenantID: tenantID($0)))) }
         .withStrictQuery,
         Route(
@@ -99,7 +109,8 @@ enum ObjectRoutes {
             audit: .resource,
             takes: ObjectQuery.shape,
             query: reading,
-            gives: .page(of: .item(.objectContent))
+            gives: .page(of: .item(.objectContent)),
+            note: "See [queries](../guides/objects.md#queries)"
         ) { try await ObjectQuery(settings($0)).answer($0) }.withStrictQuery,
     ]
 

@@ -13,6 +13,7 @@ enum EventRoutes {
             needs: .login,
             query: ["instance? process? kind? tenant?": .text],
             answers: [.other("text/event-stream")],
+            note: "See [events](events.md)",
             handler: stream
         )
     ]

@@ -13,7 +13,13 @@ enum ConnectionRoutes {
     private static let keeper = RouteNeed.oneOf([.updateSystem])
 
     static let routes: [Route] = [
-        Route.search("/thalweg/v1/connections/search", .connection, needs: .login, audit: .resource),
+        Route.search(
+            "/thalweg/v1/connections/search",
+            .connection,
+            needs: .login,
+            audit: .resource,
+            note: "Never shows secrets"
+        ),
         Route(
             .PUT,
             path,
@@ -46,6 +52,7 @@ enum ConnectionRoutes {
             audit: .job.action("UNKNOWN"),
             takes: ["jobLeaseToken": .name],
             gives: ["name type": .text, "settings secrets": .variables],
+            note: "Also needs `REVEAL` on `SECRET`",
             handler: reveal
         ),
     ]

@@ -25,6 +25,7 @@ enum RunnerRoutes {
                 "jobLeaseToken": .name,
                 "entries": [["sequence": .integer(from: 1), "stream": .words(streams), "text": .text]],
             ],
+            note: "An earlier lease will do",
             handler: appendLog
         ),
         Route.search("/thalweg/v1/job-logs/search", .jobLog, needs: .login),
@@ -39,9 +40,10 @@ enum RunnerRoutes {
                 "permits?": .integer(in: 1...Int64(AcquireLock.permitLimit)), "timeToLive?": .integer(from: 1),
             ],
             gives: ["token": .integer.orNull, "jobAge": .integer],
+            note: "`token` is null while another holds the lock",
             handler: lock
         ),
-        Route.search("/thalweg/v1/locks/search", .lock, needs: .login),
+        Route.search("/thalweg/v1/locks/search", .lock, needs: .login, note: "Needs permission to read all instances"),
         Route(
             .POST,
             "/thalweg/v1/jobs/{jobKey}/alarm",

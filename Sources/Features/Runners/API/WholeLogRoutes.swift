@@ -19,6 +19,7 @@ enum WholeLogRoutes {
             needs: RunnerRoutes.holder,
             audit: .job.folded,
             takes: ["jobLeaseToken frames": .name, "offset length": .integer(in: positions)],
+            note: "`frames` is Zstandard in Base64; `offset` and `length` count their text. An earlier lease will do",
             handler: append
         ),
         Route(
@@ -36,6 +37,7 @@ enum WholeLogRoutes {
                 ],
                 "page": ["totalItems": .integer], "silentNodes": [.integer],
             ],
+            note: "`key` is that of a job or an instance",
             handler: list
         ),
         Route(
@@ -45,6 +47,7 @@ enum WholeLogRoutes {
             needs: .oneOf([.readInstance]),
             query: ["from?": .integer(in: positions)],
             answers: [.other("application/zstd")],
+            note: "Empty at the end; `zstd -d` reads the concatenated responses",
             handler: read
         ),
     ]

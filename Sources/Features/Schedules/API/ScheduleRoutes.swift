@@ -33,8 +33,19 @@ enum ScheduleRoutes {
     static let routes: [Route] = reads + changes
 
     private static let reads: [Route] = [
-        Route.search("\(root)/schedules/search", .schedule, needs: .login, audit: .resource),
-        Route.search("\(root)/schedule-runs/search", .scheduleRun, needs: .login),
+        Route.search(
+            "\(root)/schedules/search",
+            .schedule,
+            needs: .login,
+            audit: .resource,
+            note: "Shows those of processes whose instances the caller may read"
+        ),
+        Route.search(
+            "\(root)/schedule-runs/search",
+            .scheduleRun,
+            needs: .login,
+            note: "Includes skipped and missed runs"
+        ),
         Route.search("\(root)/calendars/search", .calendar, needs: .login, audit: .resource),
         Route(
             .GET,
@@ -66,6 +77,7 @@ enum ScheduleRoutes {
             ],
             query: .inTenant,
             gives: ["items": [["scheduledDate localDate": .date, "startDate": .date.orNull, "reason": .text.orNull]]],
+            note: "`startDate` is null for a run that is skipped",
             handler: preview
         ),
     ]
@@ -79,7 +91,8 @@ enum ScheduleRoutes {
             audit: .resource,
             takes: scheduleShape,
             query: .inTenant,
-            gives: savedShape.and(["scheduleKey": .key])
+            gives: savedShape.and(["scheduleKey": .key]),
+            note: "See [schedules](../guides/schedules.md) for the fields"
         ) { call in
             let (definition, secret) = try WebhookRoutes.separatingSecret(of: call)
             return try await save(

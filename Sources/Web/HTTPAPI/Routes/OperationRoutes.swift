@@ -21,6 +21,7 @@ enum OperationRoutes {
             needs: .open,
             isRateLimited: false,
             answers: [.other("text/plain")],
+            note: "503 with the reason if it does not",
             handler: ready
         ),
         Route(
