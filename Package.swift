@@ -254,18 +254,17 @@ let targets: [Target] = [
     .library(
         "Web/HTTPAPI",
         uses: [
-            "Alarms", "Authentication", "BPMNModel", "BPMNParsing", "Bundles", "Comparison", "Console", "Fleet",
-            "Gateway", "Hashing", "Health", "Identifiers", "Identity", "InstalledModules", "JSON", "Objects",
-            "Outcomes", "ProcessEngine", "Runners", "Schedules", lifecycle, logging, nioCore, nioHTTP1, nioHTTP2,
-            nioPosix, nioSSL, nioTLS,
+            "Authentication", "Console", "Gateway", "Identifiers", "JSON", "Outcomes", "StateMachine", lifecycle,
+            logging, nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS,
         ]
     ),
     .tests("Web/AuthenticationTests", uses: ["Authentication", "Hashing"]),
     .tests(
         "Web/HTTPAPITests",
         uses: [
-            "Comparison", "Compression", "Gateway", "HTTPAPI", "Identifiers", "Identity", "JSON", "Outcomes",
-            "ProcessEngine", "Randomness", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
+            "Comparison", "Compression", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "Identity",
+            "IdentityFeature", "InstalledFeatures", "JSON", "Outcomes", "ProcessEngine", "ProcessesFeature",
+            "Randomness", "RunnersFeature", "StateMachine", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
         ]
     ),
 
@@ -304,51 +303,115 @@ let targets: [Target] = [
 
     // MARK: Features
 
-    .library("Features/Alarms", named: "AlarmsFeature", uses: ["Alarms", "FeatureKit", "StateMachine"]),
+    .library(
+        "Features/Alarms",
+        named: "AlarmsFeature",
+        uses: [
+            "Alarms", "CAlarmsConsole", "Console", "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers", "JSON",
+            "StateMachine", nioHTTP1,
+        ]
+    ),
     .library(
         "Features/Alarms/Channels",
         uses: ["Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON", subprocess, systemPackage]
     ),
+    .clang("Features/Alarms/Console", named: "CAlarmsConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
     .library("Features/Alarms/Health", uses: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"]),
     .library("Features/Alarms/Model", named: "Alarms", uses: ["Identifiers", "Records", "StateMachine"]),
-    .library("Features/Backup", named: "BackupFeature", uses: ["FeatureKit"]),
-    .library("Features/Bundles", named: "BundlesFeature", uses: ["FeatureKit"]),
+    .library(
+        "Features/Backup",
+        named: "BackupFeature",
+        uses: ["FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "StateMachine", nioHTTP1]
+    ),
+    .library(
+        "Features/Bundles",
+        named: "BundlesFeature",
+        uses: [
+            "Authentication", "BPMNModel", "BPMNParsing", "Bundles", "FeatureKit", "Gateway", "HTTPAPI",
+            "ProcessEngine", nioHTTP1,
+        ]
+    ),
     .library("Features/Bundles/Model", named: "Bundles", uses: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", yams]),
     .library(
         "Features/ClusterAdmin",
         named: "ClusterAdminFeature",
-        uses: ["ClusterState", "FeatureKit", "StateMachine"]
+        uses: [
+            "CClusterAdminConsole", "ClusterState", "Comparison", "Console", "FeatureKit", "Gateway", "HTTPAPI",
+            "Identifiers", "JSON", "Outcomes", "ProcessEngine", "StateMachine", nioHTTP1,
+        ]
     ),
-    .library("Features/FeatureKit", uses: ["StateMachine"]),
-    .library("Features/Fleet", named: "FleetFeature", uses: ["FeatureKit"]),
+    .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
+    .library("Features/FeatureKit", uses: ["Console", "HTTPAPI", "StateMachine"]),
+    .library(
+        "Features/Fleet",
+        named: "FleetFeature",
+        uses: [
+            "CFleetConsole", "Console", "FeatureKit", "Fleet", "Gateway", "HTTPAPI", "JSON", "StateMachine", nioHTTP1,
+        ]
+    ),
+    .clang("Features/Fleet/Console", named: "CFleetConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
     .library("Features/Fleet/Model", named: "Fleet", uses: ["JSON", httpClient, nioCore, nioHTTP1, nioSSL]),
-    .library("Features/Identity", named: "IdentityFeature", uses: ["FeatureKit", "Identity", "StateMachine"]),
+    .library(
+        "Features/Identity",
+        named: "IdentityFeature",
+        uses: [
+            "Authentication", "CIdentityConsole", "Console", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers",
+            "Identity", "JSON", "Objects", "Outcomes", "Runners", "StateMachine", logging, nioHTTP1,
+        ]
+    ),
+    .clang("Features/Identity/Console", named: "CIdentityConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
     .library(
         "Features/Identity/Model",
         named: "Identity",
         uses: ["Hashing", "Identifiers", "Records", "StateMachine"]
     ),
-    .library("Features/Objects", named: "ObjectsFeature", uses: ["FeatureKit", "Objects", "StateMachine"]),
+    .library(
+        "Features/Objects",
+        named: "ObjectsFeature",
+        uses: [
+            "Authentication", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JSON", "Objects",
+            "StateMachine", nioCore, nioHTTP1,
+        ]
+    ),
     .library(
         "Features/Objects/Model",
         named: "Objects",
         uses: ["Hashing", "Identifiers", "JSON", "Records", "StateMachine"]
     ),
-    .library("Features/Processes", named: "ProcessesFeature", uses: ["FeatureKit", "ProcessEngine", "StateMachine"]),
+    .library(
+        "Features/Processes",
+        named: "ProcessesFeature",
+        uses: [
+            "BundlesFeature", "Console", "CProcessesConsole", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON",
+            "Outcomes", "ProcessEngine", "StateMachine", nioHTTP1,
+        ]
+    ),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "CExpat", "FEEL"]),
+    .clang("Features/Processes/Console", named: "CProcessesConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
     .library(
         "Features/Processes/Model",
         named: "ProcessEngine",
         .hot,
         uses: ["BPMNModel", "FEEL", "Identifiers", "InstanceRecords", "JSON", "Records", "StateMachine"]
     ),
-    .library("Features/Runners", named: "RunnersFeature", uses: ["FeatureKit", "Runners", "StateMachine"]),
+    .library(
+        "Features/Runners",
+        named: "RunnersFeature",
+        uses: [
+            "Alarms", "AlarmsFeature", "Authentication", "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers",
+            "JSON", "Outcomes", "ProcessEngine", "Runners", "StateMachine", nioHTTP1,
+        ]
+    ),
     .library(
         "Features/Runners/Model",
         named: "Runners",
         uses: ["Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"]
     ),
-    .library("Features/Schedules", named: "SchedulesFeature", uses: ["FeatureKit", "Schedules", "StateMachine"]),
+    .library(
+        "Features/Schedules",
+        named: "SchedulesFeature",
+        uses: ["Authentication", "FeatureKit", "HTTPAPI", "Identifiers", "JSON", "Schedules", "StateMachine", nioHTTP1]
+    ),
     .library(
         "Features/Schedules/DropFolders",
         uses: ["Gateway", "Hashing", "Outcomes", "Schedules", "StateMachine", logging]
@@ -415,8 +478,9 @@ let targets: [Target] = [
     .program(
         "Tools/thalweg",
         uses: [
-            "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "DropFolders", "Fleet", "Gateway",
-            "HTTPAPI", "Node", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+            "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "DropFolders", "FeatureKit",
+            "Fleet", "Gateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "Node", "RunnersFeature",
+            argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
         ]
     ),
     .program(
@@ -460,8 +524,8 @@ let targets: [Target] = [
     .tests(
         "Whole/EndToEndTests",
         uses: [
-            "BackupCore", "Drills", "HTTPAPI", "Identifiers", "InstalledModules", "JSON", "Node", "ProcessKit",
-            "Randomness", "SQLite", "StateMachine", "StateStore", "thalweg", nioHTTP1,
+            "BackupCore", "Drills", "FeatureKit", "HTTPAPI", "Identifiers", "InstalledFeatures", "InstalledModules",
+            "JSON", "Node", "ProcessKit", "Randomness", "SQLite", "StateMachine", "StateStore", "thalweg", nioHTTP1,
         ],
         exclude: ["Models", "Python", "Scripts"]
     ),
