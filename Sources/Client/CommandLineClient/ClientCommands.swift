@@ -1,78 +1,11 @@
 package import ArgumentParser
 
-/// The client's commands, to be mounted in an executable.
+/// Runs a command line, and turns its errors into messages and exit codes.
 ///
 /// Exit codes: 0 done; 1 the server refused, or `status` found the cluster unhealthy or away; 2 wrong arguments, files
 /// or JSON; 3 the server cannot be reached or serve, surely nothing was done; 4 the outcome is unknown; 130 ended by a
 /// second interrupt; 141 the reader of the output is gone.
 package enum ClientCommands {
-    /// All client commands, in the order in which help shows them.
-    package static var subcommands: [any ParsableCommand.Type] {
-        [
-            StatusCommand.self,
-            TopCommand.self,
-            AlarmsCommand.self,
-            LintCommand.self,
-            DeployCommand.self,
-            BundleCommand.self,
-            ProcessesCommand.self,
-            DeleteCommand.self,
-            StartCommand.self,
-            InstancesCommand.self,
-            InstanceCommand.self,
-            CancelCommand.self,
-            ModifyCommand.self,
-            MigrateCommand.self,
-            SuspendCommand.self,
-            ResumeCommand.self,
-            IncidentsCommand.self,
-            ResolveCommand.self,
-            QuarantineCommand.self,
-            PublishCommand.self,
-            SignalCommand.self,
-            SchedulesCommand.self,
-            CalendarsCommand.self,
-            ObjectsCommand.self,
-            JobsCommand.self,
-            TasksCommand.self,
-            VariablesCommand.self,
-            WorkCommand.self,
-            LogsCommand.self,
-            ConnectionsCommand.self,
-            LocksCommand.self,
-            CertificatesCommand.self,
-            ContextCommand.self,
-            AdminCommand.self,
-            WhoAmICommand.self,
-            UsersCommand.self,
-            TokensCommand.self,
-            RolesCommand.self,
-            GroupsCommand.self,
-            TenantsCommand.self,
-            PermissionsCommand.self,
-            MappingRulesCommand.self,
-            AuditCommand.self,
-        ]
-    }
-
-    /// The subcommands of `cluster` that ask a running cluster; those that format data folders belong to the server.
-    package static var clusterSubcommands: [any ParsableCommand.Type] {
-        [
-            ClusterStatusCommand.self,
-            ClusterMembersCommand.self,
-            ClusterIDCommand.self,
-            ClusterAddCommand.self,
-            ClusterPromoteCommand.self,
-            ClusterRemoveCommand.self,
-            ClusterTransferLeaderCommand.self,
-            ClusterGroupsCommand.self,
-            ClusterPlanCommand.self,
-            ClusterPauseMovesCommand.self,
-            ClusterResumeMovesCommand.self,
-            ClusterCompareCommand.self,
-            ClusterChooseStateCommand.self,
-        ]
-    }
 
     /// What the root command's help should say about the commands as a whole.
     package static let discussion = """
@@ -105,9 +38,6 @@ package enum ClientCommands {
         CommonOptions.report(failure, isJSON: isJSON)
         throw ExitCode(failure.code.rawValue)
     }
-
-    /// Prints a line; throws when nobody reads it any more.
-    package static func printLine(_ text: String) throws { try Console.line(text) }
 
     /// The exit code for an error that parsing or running a command threw: argument-parser's own code for wrong usage
     /// becomes 2, everything else stays.

@@ -1,5 +1,7 @@
 import Alarms
+import AlarmsCommands
 import CAlarmsConsole
+package import CommandLineClient
 package import Console
 import FeatureKit
 package import HTTPAPI
@@ -14,4 +16,6 @@ package struct AlarmsFeature: Feature {
     package var routes: [Route] { NodeHealthRoutes.routes + AlarmRoutes.routes }
 
     package var console: ConsoleFiles? { ConsoleFiles(alarmsConsoleFiles) }
+
+    package var commands: Subcommands { alarmCommands }
 }

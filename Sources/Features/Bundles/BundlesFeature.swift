@@ -1,3 +1,5 @@
+import BundlesCommands
+package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 
@@ -6,4 +8,6 @@ package struct BundlesFeature: Feature {
     package init() {}
 
     package var routes: [Route] { BundleRoutes.routes }
+
+    package var commands: Subcommands { bundleCommands }
 }

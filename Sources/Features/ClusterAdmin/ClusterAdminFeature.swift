@@ -1,5 +1,7 @@
 import CClusterAdminConsole
+import ClusterAdminCommands
 import ClusterState
+package import CommandLineClient
 package import Console
 import FeatureKit
 package import HTTPAPI
@@ -19,4 +21,6 @@ package struct ClusterAdminFeature: Feature {
     }
 
     package var console: ConsoleFiles? { ConsoleFiles(clusterAdminConsoleFiles) }
+
+    package var commands: Subcommands { clusterAdminCommands }
 }

@@ -1,3 +1,4 @@
+package import CommandLineClient
 package import Console
 package import HTTPAPI
 package import StateMachine
@@ -7,6 +8,8 @@ package import StateMachine
 package protocol Feature: Sendable {
     /// Replicated records, events and commands.
     var module: Module? { get }
+    /// Top-level commands of `thalweg`.
+    var commands: Subcommands { get }
 
     /// Operations of the HTTP API.
     var routes: [Route] { get }
@@ -20,6 +23,7 @@ package protocol Feature: Sendable {
 
 extension Feature {
     package var module: Module? { nil }
+    package var commands: Subcommands { [:] }
     package var routes: [Route] { [] }
     package var viewRules: [ViewRule] { [] }
     package var console: ConsoleFiles? { nil }

@@ -1,8 +1,10 @@
 import CIdentityConsole
+package import CommandLineClient
 package import Console
 import FeatureKit
 package import HTTPAPI
 import Identity
+import IdentityCommands
 package import StateMachine
 
 /// Users, roles, tenants, permissions and the audit log.
@@ -23,4 +25,6 @@ package struct IdentityFeature: Feature {
     }
 
     package var console: ConsoleFiles? { ConsoleFiles(identityConsoleFiles) }
+
+    package var commands: Subcommands { identityCommands }
 }

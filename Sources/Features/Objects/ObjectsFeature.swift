@@ -1,6 +1,8 @@
+package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import Objects
+import ObjectsCommands
 package import StateMachine
 
 /// The object store, and Camunda's document API on top of it.
@@ -17,4 +19,6 @@ package struct ObjectsFeature: Feature {
             ViewRule(.collection, needs: .readObject, on: "name"),
         ]
     }
+
+    package var commands: Subcommands { objectCommands }
 }

@@ -1,8 +1,10 @@
 import CProcessesConsole
+package import CommandLineClient
 package import Console
 import FeatureKit
 package import HTTPAPI
 import ProcessEngine
+import ProcessesCommands
 package import StateMachine
 
 /// BPMN processes: deployments, instances, jobs, user tasks, messages and signals.
@@ -25,4 +27,6 @@ package struct ProcessesFeature: Feature {
     package var viewRules: [ViewRule] { ProcessViewRules.all }
 
     package var console: ConsoleFiles? { ConsoleFiles(processesConsoleFiles) }
+
+    package var commands: Subcommands { processCommands }
 }

@@ -1,6 +1,8 @@
+package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import Runners
+import RunnersCommands
 package import StateMachine
 
 /// What the cluster keeps for runners: connections, locks and job logs.
@@ -18,4 +20,6 @@ package struct RunnersFeature: Feature {
             ViewRule(.connection) { $0.access.allows(.updateSystem) ? [] : $0.granted(.listConnection, on: "name") },
         ]
     }
+
+    package var commands: Subcommands { runnerCommands }
 }

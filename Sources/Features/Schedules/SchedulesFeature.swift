@@ -1,6 +1,8 @@
+package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import Schedules
+import SchedulesCommands
 package import StateMachine
 
 /// Schedules, calendars and triggers, and the runs that they start.
@@ -18,4 +20,6 @@ package struct SchedulesFeature: Feature {
             ViewRule(.calendar) { $0.all(if: $0.access.allowsSome(.readInstance)) },
         ]
     }
+
+    package var commands: Subcommands { scheduleCommands }
 }

@@ -1,4 +1,5 @@
 import BuiltInJobs
+import CommandLineClient
 import JSON
 
 extension APIRequest {

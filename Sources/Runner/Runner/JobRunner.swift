@@ -1,12 +1,13 @@
 import ArgumentParser
 import BuiltInJobs
+import CommandLineClient
 import FEEL
 import JSON
 import ProcessKit
 import Synchronization
 
 /// One worker for each type of job that the settings name, until all have ended.
-struct Runner: Sendable {
+struct JobRunner: Sendable {
     let settings: RunnerSettings
     let connection: ServerConnection
     let name: String
@@ -76,6 +77,7 @@ struct Runner: Sendable {
                 gathersPlaces: true
             ),
             work: work,
+            now: { Attempt.now },
             onReport: self.onReport,
             onNote: { notes.say($0) }
         )

@@ -1,7 +1,10 @@
 import BuiltInJobs
+import CommandLineClient
 import JSON
 import ProcessKit
 import Synchronization
+
+extension JobFailure: LocalFailure {}
 
 /// The built-in job `thalweg:object`. Whatever it is told, it stays in the tenant of its job.
 struct ObjectJob {

@@ -1,10 +1,9 @@
-import ArgumentParser
-import CommandLineClient
+package import ArgumentParser
 import Node
 
 /// Does built-in jobs, as a client of any cluster.
-struct RunnerCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct RunnerCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "runner",
         abstract: "Do built-in jobs: shell, http, file, transform, message, start, alarm and lock.",
         discussion: """
@@ -24,5 +23,7 @@ struct RunnerCommand: AsyncParsableCommand {
 
     @OptionGroup var options: RunnerOptions
 
-    func run() async throws { try await options.run(zones: SystemTimeZones()) }
+    package init() {}
+
+    package func run() async throws { try await options.run(zones: SystemTimeZones()) }
 }

@@ -1,3 +1,4 @@
+import CommandLineClient
 import Synchronization
 
 /// What a runner has done since it started, by kind of job.

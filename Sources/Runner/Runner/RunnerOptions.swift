@@ -1,5 +1,6 @@
 import ArgumentParser
 import BuiltInJobs
+import CommandLineClient
 package import FEEL
 import Glibc
 import JSON
@@ -120,12 +121,12 @@ package struct RunnerOptions: ParsableArguments {
     }
 
     private func runner(_ connection: ServerConnection, onReport: @escaping @Sendable (JobReport) throws -> Void)
-        -> Runner
+        -> JobRunner
     {
-        Runner(
+        JobRunner(
             settings: self.settings,
             connection: connection,
-            name: "runner-\(SystemText.hostName())-\(SystemText.processIdentifier())",
+            name: "runner-\(SystemInfo.hostName())-\(SystemInfo.processIdentifier())",
             grace: self.grace.duration,
             onReport: onReport,
             onMetrics: { [supervised, metricsFile] text in

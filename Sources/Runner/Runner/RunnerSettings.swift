@@ -1,5 +1,6 @@
 import ArgumentParser
 import BuiltInJobs
+import CommandLineClient
 import JSON
 import NIOSSL
 

@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandLineClient
+import BackupCommands
 import Foundation
 import Node
 

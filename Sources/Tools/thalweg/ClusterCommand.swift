@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterAdminCommands
 import ClusterCertificates
 import CommandLineClient
 import Foundation
@@ -15,7 +16,7 @@ struct ClusterCommand: ParsableCommand {
             with "cluster open" on a single server. More nodes come with "cluster join". "cluster local" runs a whole \
             cluster on this machine.
             """,
-        subcommands: ClientCommands.clusterSubcommands + [
+        subcommands: clusterSubcommands + [
             ClusterInitCommand.self, ClusterOpenCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self,
             ClusterLocalCommand.self, ClusterResetStateCommand.self,
         ]

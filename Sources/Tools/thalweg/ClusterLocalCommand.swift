@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClusterAdminCommands
 import ClusterCertificates
-import CommandLineClient
 import Foundation
 import Gateway
 import Node

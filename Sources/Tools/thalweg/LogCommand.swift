@@ -66,7 +66,7 @@ struct LogShowCommand: ParsableCommand {
             isJSON: isJSON
         )
         try ClientCommands.readingFiles(isJSON: isJSON) {
-            try LogListing.show(dataFolder: data, selection) { try ClientCommands.printLine($0) }
+            try LogListing.show(dataFolder: data, selection) { try Console.line($0) }
         }
     }
 }

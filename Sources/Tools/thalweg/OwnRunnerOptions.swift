@@ -1,6 +1,5 @@
 import ArgumentParser
 import Authentication
-import CommandLineClient
 import FeatureKit
 import Foundation
 import Gateway
@@ -10,6 +9,7 @@ import IdentityFeature
 import InstalledFeatures
 import Logging
 import Node
+import Runner
 import RunnersFeature
 import ServiceLifecycle
 

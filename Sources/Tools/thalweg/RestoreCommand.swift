@@ -1,6 +1,6 @@
 import ArgumentParser
+import BackupCommands
 import ClusterCertificates
-import CommandLineClient
 import Foundation
 import Gateway
 import HTTPAPI

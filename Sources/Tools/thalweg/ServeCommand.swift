@@ -1,5 +1,4 @@
 import ArgumentParser
-import CommandLineClient
 import FeatureKit
 import Foundation
 import Gateway
@@ -9,6 +8,7 @@ import IdentityFeature
 import InstalledFeatures
 import Logging
 import Node
+import Runner
 import ServiceLifecycle
 
 /// Runs a node until it is told to stop.

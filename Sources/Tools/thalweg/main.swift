@@ -1,6 +1,8 @@
 import ArgumentParser
 import CommandLineClient
 import Drills
+import FeatureKit
+import InstalledFeatures
 import NIOCore
 import NIOPosix
 
@@ -12,15 +14,24 @@ struct Thalweg: AsyncParsableCommand {
         discussion: ClientCommands.discussion,
         version: ThalwegVersion.current,
         // The parser looks at every command that it is given, which would take a sixth of a server's start.
-        subcommands: isServing ? [ServeCommand.self] : commands
+        subcommands: isServing ? [ServeCommand.self] : [],
+        groupedSubcommands: isServing ? [] : groups
     )
 
     static var isServing: Bool { CommandLine.arguments.dropFirst().first == "serve" }
 
-    private static var commands: [any ParsableCommand.Type] {
-        [ServeCommand.self, RunnerCommand.self, ClusterCommand.self, LogCommand.self] + ClientCommands.subcommands
-            + [BackupCommand.self, RestoreCommand.self, RecoverCommand.self] + DrillCommands.subcommands
+    private static var groups: [CommandGroup] {
+        let own: Subcommands = [
+            .data: [BackupCommand.self, RestoreCommand.self, RecoverCommand.self],
+            .cluster: [ServeCommand.self, ClusterCommand.self, LogCommand.self],
+        ]
+        let tools: Subcommands = [.cluster: DrillCommands.subcommands, .security: [ContextCommand.self]]
+        let all = [own] + installedFeatures.map(\.commands) + [tools]
+        return HelpGroup.allCases.map { group in
+            CommandGroup(name: group.rawValue, subcommands: all.flatMap { $0[group] ?? [] })
+        }
     }
+
 }
 
 if Thalweg.isServing {

@@ -1,6 +1,7 @@
 import JSON
 import Testing
 
+@testable import AlarmsCommands
 @testable import CommandLineClient
 
 @Suite struct AlarmPageTests {

@@ -3,6 +3,7 @@ import ClusterCertificates
 import Foundation
 import Testing
 
+@testable import ClusterAdminCommands
 @testable import CommandLineClient
 
 @Suite struct CertificateCommandTests {

@@ -3,6 +3,7 @@ import JSON
 import Synchronization
 import Testing
 
+@testable import ClusterAdminCommands
 @testable import CommandLineClient
 
 /// What a server answers for a cluster of these members: node, role, connected, lag.
@@ -174,7 +175,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
     private struct Root: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "cluster",
-            subcommands: ClientCommands.clusterSubcommands
+            subcommands: clusterSubcommands
         )
     }
 

@@ -1,13 +1,20 @@
 import ArgumentParser
+import FeatureKit
+import InstalledFeatures
 import Testing
 
+@testable import ClusterAdminCommands
 @testable import CommandLineClient
+
+private var featureCommands: [any ParsableCommand.Type] {
+    installedFeatures.flatMap { $0.commands.values.joined() } + [ContextCommand.self]
+}
 
 @Suite struct CommandTests {
     private struct Root: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "thalweg",
-            subcommands: ClientCommands.subcommands
+            subcommands: featureCommands
         )
     }
 
@@ -22,7 +29,7 @@ import Testing
     }
 
     @Test func `every command has a name of its own and says what it is for`() {
-        let configurations = ClientCommands.subcommands.map { $0.configuration }
+        let configurations = featureCommands.map { $0.configuration }
 
         #expect(Set(configurations.map { $0.commandName }).count == configurations.count)
         #expect(configurations.allSatisfy { !$0.abstract.isEmpty })
@@ -78,7 +85,7 @@ import Testing
                     ? [command] : lists(children)
             }
         }
-        let all = lists(ClientCommands.subcommands + ClientCommands.clusterSubcommands)
+        let all = lists(featureCommands + clusterSubcommands)
 
         let unwatched = all.filter { !$0.helpMessage(columns: 200).contains("--watch") }.map { "\($0)" }
 

@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 
+@testable import ClusterAdminCommands
 @testable import CommandLineClient
 
 @Suite struct LocalClusterTests {

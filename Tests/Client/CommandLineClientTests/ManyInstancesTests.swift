@@ -3,6 +3,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
+@testable import ProcessesCommands
 
 /// Changes of many instances from the command line.
 @Suite struct ManyInstancesTests {

@@ -7,6 +7,7 @@ import Synchronization
 import Testing
 
 @testable import CommandLineClient
+@testable import ObjectsCommands
 
 /// Objects on their way to and from nodes that fail.
 @Suite(.timeLimit(.minutes(2))) struct ObjectTransferTests {

@@ -2,6 +2,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
+@testable import ProcessesCommands
 
 @Suite struct OutcomeTests {
     private let rules = OutcomeRules(backoff: .seconds(5), outputLimitBytes: 100)

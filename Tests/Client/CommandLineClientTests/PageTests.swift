@@ -1,7 +1,9 @@
 import JSON
 import Testing
 
+@testable import ClusterAdminCommands
 @testable import CommandLineClient
+@testable import ProcessesCommands
 
 @Suite struct ElementTreeTests {
     private func items(_ keys: [String]) throws -> [JSONValue] {

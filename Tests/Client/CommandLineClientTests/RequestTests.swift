@@ -3,6 +3,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
+@testable import ProcessesCommands
 
 @Suite struct RequestTests {
     private func text(_ request: APIRequest) -> String {

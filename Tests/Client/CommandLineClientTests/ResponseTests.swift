@@ -2,6 +2,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
+@testable import ProcessesCommands
 
 @Suite struct ResponseTests {
     private let request = APIRequest.cancel("42")

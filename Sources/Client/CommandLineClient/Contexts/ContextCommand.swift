@@ -1,10 +1,10 @@
-import ArgumentParser
+package import ArgumentParser
 import JSON
 import ProcessKit
 
 /// `context`: saved servers and logins.
-struct ContextCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct ContextCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "context",
         abstract: "Save servers and logins under a name, and switch between them.",
         discussion: """
@@ -19,6 +19,8 @@ struct ContextCommand: AsyncParsableCommand {
         subcommands: [List.self, Save.self, Use.self, Delete.self],
         defaultSubcommand: List.self
     )
+
+    package init() {}
 
     private static func change(_ body: (inout ContextFile) throws -> String) throws {
         try ClientCommands.readingFiles(isJSON: false) {

@@ -13,8 +13,8 @@ struct ContextFile: Equatable, Sendable {
 
     /// Nil for a user without a home.
     static var standardPath: String? {
-        let folder = SystemText.environment("XDG_CONFIG_HOME") ?? SystemText.environment("HOME").map { "\($0)/.config" }
-        return SystemText.environment("THALWEG_CONFIG") ?? folder.map { "\($0)/thalweg/contexts.json" }
+        let folder = SystemInfo.environment("XDG_CONFIG_HOME") ?? SystemInfo.environment("HOME").map { "\($0)/.config" }
+        return SystemInfo.environment("THALWEG_CONFIG") ?? folder.map { "\($0)/thalweg/contexts.json" }
     }
 
     /// What a command goes by: its options, then a context that was named, the environment, and the current context.
@@ -80,6 +80,6 @@ struct ContextFile: Equatable, Sendable {
     }
 
     private static func failure(_ path: String) -> ClientFailure {
-        .usage("cannot write \(path): \(SystemText.description(of: errno))")
+        .usage("cannot write \(path): \(SystemInfo.description(of: errno))")
     }
 }

@@ -1,4 +1,4 @@
-import ArgumentParser
+package import ArgumentParser
 import JSON
 
 /// The options every command has.
@@ -11,7 +11,7 @@ package struct CommonOptions: ParsableArguments {
             valueName: "url"
         )
     )
-    var url: String?
+    package var url: String?
 
     @Option(
         name: .customLong("ca-file"),
@@ -29,7 +29,7 @@ package struct CommonOptions: ParsableArguments {
             valueName: "id"
         )
     )
-    var tenant: String?
+    package var tenant: String?
 
     @Option(
         help: ArgumentHelp(
@@ -43,12 +43,12 @@ package struct CommonOptions: ParsableArguments {
     var isWide = false
 
     @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
-    var isJSON = false
+    package var isJSON = false
 
     package init() {}
 
     /// Opens a session, runs `body` in it, and turns a failure into a message on standard error and an exit code.
-    func perform(_ body: (Session) async throws -> Void) async throws {
+    package func perform(_ body: (Session) async throws -> Void) async throws {
         Interrupts.ignoreBrokenPipes()
         do {
             let settings = try self.settings()
@@ -67,8 +67,8 @@ package struct CommonOptions: ParsableArguments {
     private func settings() throws(ClientFailure) -> ConnectionSettings {
         let options = ClientContext(url: self.url, authorityFile: self.authorityFile, tenant: self.tenant)
         let file = try ContextFile.load()
-        let name = self.context ?? SystemText.environment("THALWEG_CONTEXT")
-        var chosen = try file.choose(named: name, options: options, environment: .init(SystemText.environment))
+        let name = self.context ?? SystemInfo.environment("THALWEG_CONTEXT")
+        var chosen = try file.choose(named: name, options: options, environment: .init(SystemInfo.environment))
         if let user = chosen.user, chosen.password == nil, chosen.token == nil {
             chosen.password = PasswordPrompt.ask("Password of \(TerminalText.sanitized(user)): ")
         }
@@ -76,61 +76,18 @@ package struct CommonOptions: ParsableArguments {
     }
 
     /// Tells a failure: one sentence, or one JSON object under `--json`.
-    static func report(_ failure: ClientFailure, isJSON: Bool) {
+    package static func report(_ failure: ClientFailure, isJSON: Bool) {
         guard !failure.message.isEmpty else { return }
         Console.note(Self.text(of: failure, isJSON: isJSON))
     }
 
     /// The text of ``report(_:isJSON:)``.
-    static func text(of failure: ClientFailure, isJSON: Bool) -> String {
+    package static func text(of failure: ClientFailure, isJSON: Bool) -> String {
         guard isJSON else { return "Error: " + TerminalText.sanitizedLines(failure.message) }
         var fields = JSONFields()
         fields["error"] = .string(failure.message)
         fields["exitCode"] = .integer(Int(failure.code.rawValue))
         fields["status"] = failure.status.map { .integer($0) }
         return fields.value.compactText
-    }
-}
-
-/// What a running command works with.
-struct Session: Sendable {
-    let connection: ServerConnection
-    let terminal: Terminal
-    let isJSON: Bool
-
-    /// Prints `value` as one line of JSON, or else the given lines.
-    func show(_ value: JSONValue, or lines: () -> [String]) throws(ClientFailure) {
-        if self.isJSON {
-            try Console.line(value.compactText)
-        } else {
-            try Console.lines(lines())
-        }
-    }
-
-    /// Runs `work`; when it takes longer than a second and a terminal watches, says so on standard error, unless
-    /// `isQuiet`.
-    func withProgress<Result: Sendable>(
-        _ label: @escaping @Sendable () -> String,
-        isQuiet: Bool = false,
-        _ work: () async throws -> Result
-    ) async rethrows -> Result {
-        guard self.terminal.showsProgress, !isQuiet, CapturedOutput.current == nil else { return try await work() }
-        // The child ends with this scope, which cancels and awaits it.
-        async let _: Void = Self.tick(label)
-        return try await work()
-    }
-
-    private static func tick(_ label: @Sendable () -> String) async {
-        var seconds = 0
-        while true {
-            do {
-                try await Task.sleep(for: .seconds(1))
-            } catch {
-                break
-            }
-            seconds += 1
-            Console.progress("\r\u{1B}[K\(label()) (\(seconds) s)")
-        }
-        if seconds > 0 { Console.progress("\r\u{1B}[K") }
     }
 }

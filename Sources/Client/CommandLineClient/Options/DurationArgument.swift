@@ -4,25 +4,25 @@ import BPMNModel
 /// A length of time as a user types it: `500ms`, `30s`, `5m`, `1h`, `2d`, sums like `1h30m`, or ISO 8601 (`PT30S`).
 ///
 /// Years and months are refused because their length depends on the calendar.
-struct DurationArgument: Equatable, Sendable {
+package struct DurationArgument: Equatable, Sendable {
     /// The length in milliseconds, never negative.
-    let milliseconds: Int64
+    package let milliseconds: Int64
 
     /// What was expected, in one sentence, for usage errors.
-    static let expectation = "Expected a duration like 500ms, 30s, 5m, 1h or PT30S"
+    package static let expectation = "Expected a duration like 500ms, 30s, 5m, 1h or PT30S"
 
     /// Longer than any deadline a command takes.
     static let millisecondsLimit = DurationText.longest
 
-    init(milliseconds: Int64) {
+    package init(milliseconds: Int64) {
         self.milliseconds = min(max(milliseconds, 0), Self.millisecondsLimit)
     }
 
     /// The length as a standard library duration.
-    var duration: Duration { .milliseconds(self.milliseconds) }
+    package var duration: Duration { .milliseconds(self.milliseconds) }
 
     /// Reads `text`, or answers nil when it is no duration or longer than ``millisecondsLimit``.
-    init?(parsing text: String) {
+    package init?(parsing text: String) {
         guard let parsed = DurationText.milliseconds(text) else { return nil }
         self.milliseconds = parsed
     }
@@ -30,7 +30,7 @@ struct DurationArgument: Equatable, Sendable {
 
 extension DurationArgument {
     /// Reads an argument; the error says what was expected.
-    static func argument(_ text: String) throws -> DurationArgument {
+    package static func argument(_ text: String) throws -> DurationArgument {
         guard let duration = DurationArgument(parsing: text) else { throw ValidationError(Self.expectation) }
         return duration
     }
@@ -38,7 +38,7 @@ extension DurationArgument {
 
 extension DurationArgument: CustomStringConvertible {
     /// The shortest exact text in the units a user types: `1h30m`, `45s`, `250ms`.
-    var description: String {
+    package var description: String {
         guard self.milliseconds > 0 else { return "0s" }
         let units: [(name: String, milliseconds: Int64)] = [
             ("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1),

@@ -1,8 +1,8 @@
-import ArgumentParser
-import JSON
+package import ArgumentParser
+package import JSON
 
 /// `--limit`, `--all`, `--stale` and `--watch`, for the commands that list.
-struct ListOptions: ParsableArguments {
+package struct ListOptions: ParsableArguments {
     /// What one request asks for while everything is streamed.
     static let streamedPageLimit = 500
 
@@ -18,9 +18,11 @@ struct ListOptions: ParsableArguments {
     )
     var isStale = false
 
-    @OptionGroup var watch: WatchOption
+    package init() {}
 
-    func validate() throws {
+    @OptionGroup package var watch: WatchOption
+
+    package func validate() throws {
         if self.isUnlimited, self.watch.isOn { throw ValidationError("Expected --watch with --limit, not with --all") }
         guard self.limit >= 1, self.limit <= 1_000_000 else {
             throw ValidationError("Expected a limit of 1 to 1000000, but got \(self.limit)")
@@ -34,16 +36,22 @@ struct ListOptions: ParsableArguments {
 }
 
 /// How one kind of item looks in a list.
-struct ListFormat: Sendable {
+package struct ListFormat: Sendable {
     /// What is said when there is none: "no incidents".
     let emptyText: String
-    let columns: [Table.Column]
-    let cells: @Sendable (JSONValue) -> [String]
+    package let columns: [Table.Column]
+    package let cells: @Sendable (JSONValue) -> [String]
+
+    package init(emptyText: String, columns: [Table.Column], cells: @escaping @Sendable (JSONValue) -> [String]) {
+        self.emptyText = emptyText
+        self.columns = columns
+        self.cells = cells
+    }
 }
 
 extension Session {
     /// Prints what `search` finds: JSON lines, or a table whose column widths come from the first page.
-    func list(_ search: SearchRequest, options: ListOptions, format: ListFormat) async throws {
+    package func list(_ search: SearchRequest, options: ListOptions, format: ListFormat) async throws {
         try await self.watching(options.watch) { try await self.listOnce(search, options, format) }
     }
 
@@ -91,5 +99,21 @@ extension Session {
         let used = layout ?? table.layout(fitting: self.terminal.width)
         try Console.lines((layout == nil ? [self.terminal.style.strong(table.heading(used))] : []) + table.body(used))
         layout = used
+    }
+}
+
+extension ListFormat {
+    /// A column for each of these members; the first is never shortened.
+    package init(none: String, _ members: KeyValuePairs<String, String>) {
+        let names = members.map(\.value)
+        self.init(
+            emptyText: none,
+            columns: members.enumerated().map { index, member in
+                if index == 0 { return .key(member.key) }
+                if member.value.hasSuffix("At") { return .time(member.key) }
+                return member.value == "description" ? .message(member.key) : .text(member.key)
+            },
+            cells: { item in names.map { $0.hasSuffix("At") ? TerminalText.timestamp(item.text($0)) : item.text($0) } }
+        )
     }
 }

@@ -1,13 +1,13 @@
-import ArgumentParser
-import JSON
+package import ArgumentParser
+package import JSON
 
 /// Where variables come from: JSON on the command line, a file, or standard input.
-enum VariablesSource: Equatable, Sendable, ExpressibleByArgument {
+package enum VariablesSource: Equatable, Sendable, ExpressibleByArgument {
     case inline(String)
     case file(String)
     case standardInput
 
-    init(argument: String) {
+    package init(argument: String) {
         if argument == "-" {
             self = .standardInput
         } else if argument.hasPrefix("@") {
@@ -18,7 +18,7 @@ enum VariablesSource: Equatable, Sendable, ExpressibleByArgument {
     }
 
     /// Reads and checks the JSON object.
-    func load() throws(ClientFailure) -> JSONValue {
+    package func load() throws(ClientFailure) -> JSONValue {
         let limit = FileContents.variablesBytesLimit
         switch self {
         case .inline(let text): return try JSONText.object(Array(text.utf8), from: "the variables")
@@ -30,15 +30,17 @@ enum VariablesSource: Equatable, Sendable, ExpressibleByArgument {
 }
 
 /// `--variables`, for the commands that send some.
-struct VariablesOption: ParsableArguments {
+package struct VariablesOption: ParsableArguments {
     @Option(
         name: .customLong("variables"),
         help: ArgumentHelp("Variables: a JSON object, @FILE, or - for standard input.", valueName: "json")
     )
-    var source: VariablesSource?
+    package var source: VariablesSource?
+
+    package init() {}
 
     /// The variables, or nil when none are given.
-    func load() throws(ClientFailure) -> JSONValue? {
+    package func load() throws(ClientFailure) -> JSONValue? {
         try self.source?.load()
     }
 }

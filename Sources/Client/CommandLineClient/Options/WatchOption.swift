@@ -1,13 +1,15 @@
-import ArgumentParser
+package import ArgumentParser
 import Synchronization
 
 /// `--watch`, for the commands that show something.
-struct WatchOption: ParsableArguments {
+package struct WatchOption: ParsableArguments {
     @Flag(
         name: .customLong("watch"),
         help: "Keep it up to date until Ctrl-C. With --json, print the lines that are new."
     )
-    var isOn = false
+    package var isOn = false
+
+    package init() {}
 }
 
 /// What a command would have printed.
@@ -70,7 +72,7 @@ extension Session {
 
 extension CommonOptions {
     /// As ``perform(_:)``, for a command that only shows something.
-    func perform(_ watch: WatchOption, _ show: (Session) async throws -> Void) async throws {
+    package func perform(_ watch: WatchOption, _ show: (Session) async throws -> Void) async throws {
         try await self.perform { session in try await session.watching(watch) { try await show(session) } }
     }
 }

@@ -1,10 +1,10 @@
 import ArgumentParser
-import BPMNParsing
+import Suggestions
 
 /// Guesses what a mistyped word was meant to be.
-enum Spelling {
+package enum Spelling {
     /// A question for the user; nil if no word is near.
-    static func hint(for word: String, among words: [String]) -> String? {
+    package static func hint(for word: String, among words: [String]) -> String? {
         NearestWord.hint(for: word, among: words)
     }
 

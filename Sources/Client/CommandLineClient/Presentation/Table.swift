@@ -5,9 +5,9 @@ import ClusterCertificates
 /// On a terminal, times are ages. Where that is too narrow, first the message gets lines of its own, then the columns
 /// go that can be spared, and only then are texts cut. Keys are what an operator copies into the next command, so they
 /// are never cut, even when the line then runs over the edge.
-struct Table: Equatable, Sendable {
+package struct Table: Equatable, Sendable {
     /// One column: heading and how its cells behave.
-    struct Column: Equatable, Sendable {
+    package struct Column: Equatable, Sendable {
         let title: String
         let kind: Kind
         /// When it is left out for lack of room: the lowest first; nil never.
@@ -27,13 +27,13 @@ struct Table: Equatable, Sendable {
             case message
         }
 
-        static func key(_ title: String) -> Column { Column(title: title, kind: .key) }
-        static func text(_ title: String) -> Column { Column(title: title, kind: .text) }
-        static func number(_ title: String) -> Column { Column(title: title, kind: .number) }
-        static func time(_ title: String) -> Column { Column(title: title, kind: .time) }
-        static func message(_ title: String) -> Column { Column(title: title, kind: .message) }
+        package static func key(_ title: String) -> Column { Column(title: title, kind: .key) }
+        package static func text(_ title: String) -> Column { Column(title: title, kind: .text) }
+        package static func number(_ title: String) -> Column { Column(title: title, kind: .number) }
+        package static func time(_ title: String) -> Column { Column(title: title, kind: .time) }
+        package static func message(_ title: String) -> Column { Column(title: title, kind: .message) }
 
-        func dropped(_ rank: Int) -> Column { Column(title: self.title, kind: self.kind, dropRank: rank) }
+        package func dropped(_ rank: Int) -> Column { Column(title: self.title, kind: self.kind, dropRank: rank) }
     }
 
     /// What is shown where. Further pages of a list keep that of the first.
@@ -58,17 +58,17 @@ struct Table: Equatable, Sendable {
     static let messageLineLimit = 6
 
     let columns: [Column]
-    private(set) var rows: [[String]] = []
+    package private(set) var rows: [[String]] = []
     /// What ages are counted from, in seconds since 1970.
     private let now: Int64
 
-    init(_ columns: [Column], now: Int64 = UTCTime.now()) {
+    package init(_ columns: [Column], now: Int64 = UTCTime.now()) {
         self.columns = columns
         self.now = now
     }
 
     /// Appends a row; missing cells are empty, surplus ones are dropped, control characters are blanked.
-    mutating func append(_ cells: [String]) {
+    package mutating func append(_ cells: [String]) {
         self.rows.append(self.columns.indices.map { $0 < cells.count ? TerminalText.sanitized(cells[$0]) : "" })
     }
 
@@ -117,7 +117,7 @@ struct Table: Equatable, Sendable {
     }
 
     /// All lines, heading first; nothing at all when there is no row.
-    func lines(fitting terminalWidth: Int?) -> [String] {
+    package func lines(fitting terminalWidth: Int?) -> [String] {
         guard !self.rows.isEmpty else { return [] }
         let layout = self.layout(fitting: terminalWidth)
         return [self.heading(layout)] + self.body(layout)

@@ -4,9 +4,9 @@ import ClusterCertificates
 ///
 /// Everything a server answers is somebody's input; an escape sequence in a variable must not repaint the operator's
 /// screen.
-enum TerminalText {
+package enum TerminalText {
     /// `text` with every control character (and the invisible direction marks) replaced by a space.
-    static func sanitized(_ text: String) -> String {
+    package static func sanitized(_ text: String) -> String {
         guard text.unicodeScalars.contains(where: Self.isUnsafe) else { return text }
         var result = String.UnicodeScalarView()
         for scalar in text.unicodeScalars {
@@ -16,7 +16,7 @@ enum TerminalText {
     }
 
     /// Like ``sanitized(_:)``, but keeps line feeds and tabs: for documents and messages of several lines.
-    static func sanitizedLines(_ text: String) -> String {
+    package static func sanitizedLines(_ text: String) -> String {
         var result = String.UnicodeScalarView()
         for scalar in text.unicodeScalars {
             let isKept = scalar == "\n" || scalar == "\t" || !Self.isUnsafe(scalar)
@@ -34,7 +34,7 @@ enum TerminalText {
     }
 
     /// The number of terminal columns `text` takes: 2 for East Asian wide characters and emoji, 0 for combining marks.
-    static func width(of text: String) -> Int {
+    package static func width(of text: String) -> Int {
         var total = 0
         for character in text {
             total += Self.width(of: character)
@@ -71,7 +71,7 @@ enum TerminalText {
     }
 
     /// `text` filled up with spaces to `columns`, or unchanged when it is as wide already.
-    static func padded(_ text: String, to columns: Int, isRight: Bool = false) -> String {
+    package static func padded(_ text: String, to columns: Int, isRight: Bool = false) -> String {
         let missing = columns - Self.width(of: text)
         guard missing > 0 else { return text }
         let fill = String(repeating: " ", count: missing)
@@ -79,7 +79,7 @@ enum TerminalText {
     }
 
     /// `text` as indented lines of at most `columns`. A word is only broken where it is longer than a line.
-    static func indented(_ text: String, _ columns: Int?, lineLimit: Int = .max) -> [String] {
+    package static func indented(_ text: String, _ columns: Int?, lineLimit: Int = .max) -> [String] {
         let room = max(2, (columns ?? .max) - 2)
         var lines: [String] = []
         for word in Self.sanitized(text).split(separator: " ") where lines.count <= lineLimit {
@@ -114,7 +114,7 @@ enum TerminalText {
     }
 
     /// A whole number with a comma between thousands.
-    static func grouped(_ number: Int) -> String {
+    package static func grouped(_ number: Int) -> String {
         let digits = Array(String(number.magnitude))
         var result = number < 0 ? "-" : ""
         for (index, digit) in digits.enumerated() {
@@ -127,7 +127,7 @@ enum TerminalText {
     /// A date-time of the API cut to whole seconds and without the `T`: `2026-03-01 12:00:00Z`.
     ///
     /// Anything that does not look like a date-time is shown as it came.
-    static func timestamp(_ text: String) -> String {
+    package static func timestamp(_ text: String) -> String {
         let bytes = Array(text.utf8)
         guard bytes.count >= 20, bytes[4] == 45, bytes[7] == 45, bytes[10] == 84, bytes[13] == 58 else {
             return Self.sanitized(text)

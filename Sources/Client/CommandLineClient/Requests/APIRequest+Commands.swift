@@ -1,8 +1,8 @@
-import JSON
+package import JSON
 
 /// The commands the client sends, as requests.
 extension APIRequest {
-    static func deploy(_ form: MultipartForm) -> APIRequest {
+    package static func deploy(_ form: MultipartForm) -> APIRequest {
         APIRequest(
             method: .post,
             path: "/deployments",
@@ -13,7 +13,7 @@ extension APIRequest {
     }
 
     /// `awaitTimeout` nil: answer as soon as the instance exists.
-    static func start(
+    package static func start(
         processID: String,
         version: Int?,
         variables: JSONValue?,
@@ -39,11 +39,11 @@ extension APIRequest {
         )
     }
 
-    static func processInstance(_ key: String) -> APIRequest {
+    package static func processInstance(_ key: String) -> APIRequest {
         APIRequest(method: .get, path: "/process-instances/\(key)", subject: "process instance \(key)")
     }
 
-    static func cancel(_ key: String) -> APIRequest {
+    package static func cancel(_ key: String) -> APIRequest {
         APIRequest(
             method: .post,
             path: "/process-instances/\(key)/cancellation",
@@ -52,11 +52,11 @@ extension APIRequest {
         )
     }
 
-    static func incident(_ key: String) -> APIRequest {
+    package static func incident(_ key: String) -> APIRequest {
         APIRequest(method: .get, path: "/incidents/\(key)", subject: "incident \(key)")
     }
 
-    static func resolve(_ key: String) -> APIRequest {
+    package static func resolve(_ key: String) -> APIRequest {
         APIRequest(
             method: .post,
             path: "/incidents/\(key)/resolution",
@@ -65,7 +65,7 @@ extension APIRequest {
         )
     }
 
-    static func updateJobRetries(_ key: String, retries: Int) -> APIRequest {
+    package static func updateJobRetries(_ key: String, retries: Int) -> APIRequest {
         var changes = JSONFields()
         changes["retries"] = .integer(retries)
         var body = JSONFields()
@@ -73,7 +73,7 @@ extension APIRequest {
         return APIRequest(method: .patch, path: "/jobs/\(key)", body: .json(body.value), subject: "job \(key)")
     }
 
-    static func publish(
+    package static func publish(
         name: String,
         correlationKey: String,
         variables: JSONValue?,
@@ -94,7 +94,7 @@ extension APIRequest {
         )
     }
 
-    static func completeUserTask(_ key: String, variables: JSONValue?) -> APIRequest {
+    package static func completeUserTask(_ key: String, variables: JSONValue?) -> APIRequest {
         var body = JSONFields()
         body["variables"] = variables
         return APIRequest(
@@ -105,7 +105,7 @@ extension APIRequest {
         )
     }
 
-    static func assignUserTask(_ key: String, user: String, allowOverride: Bool) -> APIRequest {
+    package static func assignUserTask(_ key: String, user: String, allowOverride: Bool) -> APIRequest {
         var body = JSONFields()
         body["assignee"] = .string(user)
         body["allowOverride"] = .bool(allowOverride)
@@ -117,7 +117,7 @@ extension APIRequest {
         )
     }
 
-    static func setVariables(elementInstanceKey key: String, variables: JSONValue, isLocal: Bool) -> APIRequest {
+    package static func setVariables(elementInstanceKey key: String, variables: JSONValue, isLocal: Bool) -> APIRequest {
         var body = JSONFields()
         body["variables"] = variables
         body["local"] = .bool(isLocal)
@@ -129,8 +129,8 @@ extension APIRequest {
         )
     }
 
-    static let topology = APIRequest(method: .get, path: "/topology", timeout: .seconds(5), subject: "topology")
-    static let status = APIRequest(method: .get, path: "/status", timeout: .seconds(5), subject: "status")
+    package static let topology = APIRequest(method: .get, path: "/topology", timeout: .seconds(5), subject: "topology")
+    package static let status = APIRequest(method: .get, path: "/status", timeout: .seconds(5), subject: "status")
 }
 
 /// The requests of a job worker.
@@ -198,7 +198,7 @@ extension APIRequest {
 
 extension Duration {
     /// The duration in milliseconds, cut to whole ones and to what 32 bits of seconds can hold.
-    var wholeMilliseconds: Int {
+    package var wholeMilliseconds: Int {
         let (seconds, attoseconds) = self.components
         let bounded = min(max(seconds, -2_147_483_648), 2_147_483_647)
         return Int(bounded) * 1_000 + Int(attoseconds / 1_000_000_000_000_000)

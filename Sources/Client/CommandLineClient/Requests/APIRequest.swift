@@ -1,9 +1,10 @@
-import JSON
+package import JSON
+import ProcessKit
 
 /// One request to the public REST API, complete but for the server's address: what is tested without a network.
-struct APIRequest: Equatable, Sendable {
+package struct APIRequest: Equatable, Sendable {
     /// The HTTP methods the client uses.
-    enum Method: String, Equatable, Sendable {
+    package enum Method: String, Equatable, Sendable {
         case get = "GET"
         case post = "POST"
         case put = "PUT"
@@ -11,11 +12,11 @@ struct APIRequest: Equatable, Sendable {
         case delete = "DELETE"
     }
 
-    static let standardRoot = "/v2"
-    static let ownRoot = "/thalweg/v1"
+    package static let standardRoot = "/v2"
+    package static let ownRoot = "/thalweg/v1"
 
     /// What is sent after the head.
-    enum Body: Equatable, Sendable {
+    package enum Body: Equatable, Sendable {
         case none
         case json(JSONValue)
         case multipart(MultipartForm)
@@ -23,29 +24,51 @@ struct APIRequest: Equatable, Sendable {
 
     let method: Method
     /// What stands before the path: Camunda 8's API, or what Thalweg adds to it.
-    var root = APIRequest.standardRoot
+    package var root = APIRequest.standardRoot
     /// Path below the root, percent-encoded, beginning with a slash.
-    let path: String
-    var body: Body = .none
+    package let path: String
+    package var body: Body = .none
     /// A repetition of the request under the same key is answered, not executed again.
-    var idempotencyKey: String? = nil
+    package var idempotencyKey: String? = nil
     /// The ETag that the latest version of an object must have.
-    var ifMatch: String? = nil
+    package var ifMatch: String? = nil
     /// How long the answer may take before its fate is called unknown; for a transfer, how long nothing may move.
-    var timeout: Duration = .seconds(30)
+    package var timeout: Duration = .seconds(30)
 
     /// In place of the connection's.
-    var credentials: Credentials? = nil
+    package var credentials: Credentials? = nil
     /// Whether `--tenant` does not apply.
-    var isForAllTenants = false
+    package var isForAllTenants = false
     /// Whether the node may answer from what it has, without asking the leader.
     var isStale = false
+    /// Whether `--tenant` adds `tenantId` to the filter in the body.
+    package var filtersByTenant = false
 
     /// What the user wanted, as the object of a sentence: "process instance 42".
-    let subject: String
+    package let subject: String
+
+    package init(method: Method, root: String = standardRoot, path: String, body: Body = .none, idempotencyKey: String? = nil, timeout: Duration = .seconds(30), isForAllTenants: Bool = false, filtersByTenant: Bool = false, subject: String) {
+        self.method = method
+        self.root = root
+        self.path = path
+        self.body = body
+        self.idempotencyKey = idempotencyKey
+        self.timeout = timeout
+        self.isForAllTenants = isForAllTenants
+        self.filtersByTenant = filtersByTenant
+        self.subject = subject
+    }
 
     /// Whether it changes nothing, and so may be sent again whatever became of it.
     var isRead: Bool {
         self.method == .get || self.method == .post && self.path.prefix { $0 != "?" }.hasSuffix("/search")
+    }
+}
+
+extension APIRequest {
+    /// A request to the path with these segments, each percent-encoded.
+    package init(_ method: Method, _ segments: String..., root: String = standardRoot, body: JSONFields? = nil, about: String) {
+        let path = segments.map { "/" + $0.percentEncoded }.joined()
+        self.init(method: method, root: root, path: path, body: body.map { .json($0.value) } ?? .none, subject: about)
     }
 }

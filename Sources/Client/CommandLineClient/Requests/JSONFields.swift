@@ -1,11 +1,13 @@
-import JSON
+package import JSON
 
 /// The members of a JSON object being built; an absent value leaves its member out.
-struct JSONFields: Equatable, Sendable {
+package struct JSONFields: Equatable, Sendable {
     private var object = JSONObject()
 
+    package init() {}
+
     /// Sets a member once; nil leaves it out.
-    subscript(name: String) -> JSONValue? {
+    package subscript(name: String) -> JSONValue? {
         get { self.object[name] }
         set {
             guard let newValue else { return }
@@ -13,36 +15,36 @@ struct JSONFields: Equatable, Sendable {
         }
     }
 
-    var isEmpty: Bool { self.object.isEmpty }
-    var value: JSONValue { .object(self.object) }
+    package var isEmpty: Bool { self.object.isEmpty }
+    package var value: JSONValue { .object(self.object) }
 }
 
 extension JSONValue {
-    static func integer(_ value: Int) -> JSONValue { .int(Int64(value)) }
+    package static func integer(_ value: Int) -> JSONValue { .int(Int64(value)) }
 
     /// The member of that name; nil where it is absent or null, or where this is no object.
-    func member(_ name: String) -> JSONValue? {
+    package func member(_ name: String) -> JSONValue? {
         guard let value = self.objectValue?[name], !value.isNull else { return nil }
         return value
     }
 
     /// A member's string, or the empty one.
-    func text(_ name: String) -> String { self.member(name)?.stringValue ?? "" }
+    package func text(_ name: String) -> String { self.member(name)?.stringValue ?? "" }
 
     /// A member's whole number as text, or the empty one.
-    func digits(_ name: String) -> String { self.member(name)?.integerValue.map { String($0) } ?? "" }
+    package func digits(_ name: String) -> String { self.member(name)?.integerValue.map { String($0) } ?? "" }
 
-    var integerValue: Int? { self.int64Value.map { Int($0) } }
-    var isObject: Bool { self.objectValue != nil }
+    package var integerValue: Int? { self.int64Value.map { Int($0) } }
+    package var isObject: Bool { self.objectValue != nil }
 
     /// The value on one line.
-    var compactText: String { String(decoding: self.serialized(), as: UTF8.self) }
+    package var compactText: String { String(decoding: self.serialized(), as: UTF8.self) }
 }
 
 /// Reading JSON that came from the user, a command or the server.
-enum JSONText {
+package enum JSONText {
     /// Reads one document; the failure's message says where the text went wrong.
-    static func parse(_ bytes: [UInt8]) throws(ClientFailure) -> JSONValue {
+    package static func parse(_ bytes: [UInt8]) throws(ClientFailure) -> JSONValue {
         do {
             return try JSONParser.parse(bytes)
         } catch {
@@ -51,7 +53,7 @@ enum JSONText {
     }
 
     /// Reads a JSON object, as variables are; `source` names where it came from.
-    static func object(_ bytes: [UInt8], from source: String) throws(ClientFailure) -> JSONValue {
+    package static func object(_ bytes: [UInt8], from source: String) throws(ClientFailure) -> JSONValue {
         let value: JSONValue
         do {
             value = try JSONParser.parse(bytes)
@@ -62,5 +64,13 @@ enum JSONText {
             throw .usage("Expected a JSON object in \(source), but got \(value.kindName)")
         }
         return value
+    }
+}
+
+extension JSONFields {
+    /// Members that are texts; absent ones are left out.
+    package init(texts: KeyValuePairs<String, String?>) {
+        self.init()
+        for (name, text) in texts { self[name] = text.map { .string($0) } }
     }
 }

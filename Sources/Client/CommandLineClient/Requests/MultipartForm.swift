@@ -1,13 +1,23 @@
 /// A `multipart/form-data` body (RFC 7578) of files.
-struct MultipartForm: Equatable, Sendable {
+package struct MultipartForm: Equatable, Sendable {
     /// One file part; all are called `resources`.
-    struct File: Equatable, Sendable {
-        let name: String
+    package struct File: Equatable, Sendable {
+        package let name: String
         let content: [UInt8]
+
+        package init(name: String, content: [UInt8]) {
+            self.name = name
+            self.content = content
+        }
     }
 
-    let files: [File]
-    let tenantID: String?
+    package let files: [File]
+    package let tenantID: String?
+
+    package init(files: [File], tenantID: String?) {
+        self.files = files
+        self.tenantID = tenantID
+    }
 
     /// A boundary that occurs in none of the files: a fixed word with the first free number behind it.
     var boundary: String {
@@ -22,7 +32,7 @@ struct MultipartForm: Equatable, Sendable {
     }
 
     /// The encoded body for ``boundary``.
-    func encoded(boundary: String) -> [UInt8] {
+    package func encoded(boundary: String) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(self.files.reduce(256) { $0 + $1.content.count + 256 })
         if let tenantID {

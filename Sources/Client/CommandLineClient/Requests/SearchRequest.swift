@@ -1,27 +1,38 @@
-import BuiltInJobs
-import JSON
+package import JSON
+import ProcessKit
 
 /// A search on one of the API's collections: filter, order and page.
-struct SearchRequest: Equatable, Sendable {
+package struct SearchRequest: Equatable, Sendable {
     /// What a page may hold at most, by the API.
-    static let pageLimit = 10_000
+    package static let pageLimit = 10_000
 
     /// The collection's path, such as `/process-instances`.
-    let collection: String
+    package let collection: String
     /// The collection's name in sentences, such as "process instances".
-    let subject: String
-    var filter = JSONFields()
+    package let subject: String
+    package var filter = JSONFields()
     /// The field to sort by; newest first when descending.
-    var sortField: String? = nil
-    var isDescending = false
-    var root = APIRequest.standardRoot
+    package var sortField: String? = nil
+    package var isDescending = false
+    package var root = APIRequest.standardRoot
     /// For searches that take it as a query parameter.
-    var tenantID: String? = nil
+    package var tenantID: String? = nil
+    /// Whether `--tenant` adds `tenantId` to the filter.
+    package var filtersByTenant = false
     /// The most that a list asks for at once; less where items are large.
-    var itemsAtOnce = SearchRequest.pageLimit
+    package var itemsAtOnce = SearchRequest.pageLimit
+
+    package init(collection: String, subject: String, sortField: String? = nil, isDescending: Bool = false, root: String = APIRequest.standardRoot, filtersByTenant: Bool = false) {
+        self.collection = collection
+        self.subject = subject
+        self.sortField = sortField
+        self.isDescending = isDescending
+        self.root = root
+        self.filtersByTenant = filtersByTenant
+    }
 
     /// The request for one page of at most `limit` items behind `cursor` (nil: the first page).
-    func page(limit: Int, after cursor: String? = nil) -> APIRequest {
+    package func page(limit: Int, after cursor: String? = nil) -> APIRequest {
         var page = JSONFields()
         page["limit"] = .integer(min(max(limit, 1), Self.pageLimit))
         page["after"] = cursor.map { .string($0) }
@@ -40,23 +51,24 @@ struct SearchRequest: Equatable, Sendable {
             path: "\(self.collection)/search"
                 + (self.tenantID.map { "?tenantId=" + $0.percentEncoded } ?? ""),
             body: .json(body.value),
+            filtersByTenant: self.filtersByTenant,
             subject: self.subject
         )
     }
 }
 
 /// One page of a search's answer.
-struct SearchPage: Equatable, Sendable {
-    var items: [JSONValue]
+package struct SearchPage: Equatable, Sendable {
+    package var items: [JSONValue]
     /// How many items match in all, as far as the server counted.
-    let totalItems: Int
+    package let totalItems: Int
     /// True when the server stopped counting.
     let hasMoreTotalItems: Bool
     /// The cursor behind the last item; nil when there is none.
-    let endCursor: String?
+    package let endCursor: String?
 
     /// Reads an answer; throws when it has no list of items.
-    init(_ answer: JSONValue) throws(ClientFailure) {
+    package init(_ answer: JSONValue) throws(ClientFailure) {
         guard let items = answer.member("items")?.arrayValue else {
             throw ClientFailure.refused(
                 "Expected a list of items in the server's answer, but got something else; is this a /v2 API?"
@@ -77,7 +89,7 @@ struct SearchPage: Equatable, Sendable {
 
 /// The searches the client offers.
 extension SearchRequest {
-    static func processInstances(processID: String?, state: String?, hasIncident: Bool? = nil) -> SearchRequest {
+    package static func processInstances(processID: String?, state: String?, hasIncident: Bool? = nil) -> SearchRequest {
         var search = SearchRequest(collection: "/process-instances", subject: "process instances")
         search.filter["processDefinitionId"] = processID.map { .string($0) }
         search.filter["state"] = state.map { .string($0.uppercased()) }
@@ -87,7 +99,7 @@ extension SearchRequest {
         return search
     }
 
-    static func incidents(processID: String?, processInstanceKey: String? = nil, state: String?) -> SearchRequest {
+    package static func incidents(processID: String?, processInstanceKey: String? = nil, state: String?) -> SearchRequest {
         var search = SearchRequest(collection: "/incidents", subject: "incidents")
         search.filter["processDefinitionId"] = processID.map { .string($0) }
         search.filter["processInstanceKey"] = processInstanceKey.map { .string($0) }
@@ -97,7 +109,7 @@ extension SearchRequest {
         return search
     }
 
-    static func jobs(type: String?, state: String?, processInstanceKey: String? = nil) -> SearchRequest {
+    package static func jobs(type: String?, state: String?, processInstanceKey: String? = nil) -> SearchRequest {
         var search = SearchRequest(collection: "/jobs", subject: "jobs")
         search.filter["type"] = type.map { .string($0) }
         search.filter["state"] = state.map { .string($0.uppercased()) }
@@ -107,7 +119,7 @@ extension SearchRequest {
         return search
     }
 
-    static func userTasks(assignee: String?, state: String?, processInstanceKey: String? = nil) -> SearchRequest {
+    package static func userTasks(assignee: String?, state: String?, processInstanceKey: String? = nil) -> SearchRequest {
         var search = SearchRequest(collection: "/user-tasks", subject: "user tasks")
         search.filter["assignee"] = assignee.map { .string($0) }
         search.filter["state"] = state.map { .string($0.uppercased()) }
@@ -117,7 +129,7 @@ extension SearchRequest {
         return search
     }
 
-    static func variables(processInstanceKey: String) -> SearchRequest {
+    package static func variables(processInstanceKey: String) -> SearchRequest {
         var search = SearchRequest(collection: "/variables", subject: "variables")
         search.filter["processInstanceKey"] = .string(processInstanceKey)
         search.sortField = "name"
@@ -125,7 +137,7 @@ extension SearchRequest {
     }
 
     /// The element instances of one process instance, or only those directly inside `scopeKey`.
-    static func elementInstances(processInstanceKey: String, scopeKey: String? = nil) -> SearchRequest {
+    package static func elementInstances(processInstanceKey: String, scopeKey: String? = nil) -> SearchRequest {
         var search = SearchRequest(collection: "/element-instances", subject: "element instances")
         search.filter["processInstanceKey"] = .string(processInstanceKey)
         search.filter["elementInstanceScopeKey"] = scopeKey.map { .string($0) }

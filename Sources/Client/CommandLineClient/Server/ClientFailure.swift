@@ -1,7 +1,7 @@
 /// Why a command did not do what it was asked: the text for the user and the exit code for the script.
-struct ClientFailure: Error, Equatable, Sendable {
+package struct ClientFailure: Error, Equatable, Sendable {
     /// The kind of failure; its raw value is the process's exit code.
-    enum Code: Int32, Equatable, Sendable {
+    package enum Code: Int32, Equatable, Sendable {
         /// The server answered and refused, or what was asked for is not there.
         case refused = 1
         /// The arguments, a given file or the given JSON are wrong; nothing was sent.
@@ -16,14 +16,24 @@ struct ClientFailure: Error, Equatable, Sendable {
         case interrupted = 130
     }
 
-    let code: Code
+    package let code: Code
     /// One clear sentence and what to do next.
-    let message: String
+    package let message: String
     /// The HTTP status behind the failure, where the server answered.
-    var status: Int? = nil
+    package var status: Int? = nil
     /// The instance that was started all the same.
-    var processInstanceKey: String? = nil
+    package var processInstanceKey: String? = nil
 
-    static func usage(_ message: String) -> ClientFailure { ClientFailure(code: .usage, message: message) }
-    static func refused(_ message: String) -> ClientFailure { ClientFailure(code: .refused, message: message) }
+    package init(code: Code, message: String, status: Int? = nil, processInstanceKey: String? = nil) {
+        self.code = code
+        self.message = message
+        self.status = status
+        self.processInstanceKey = processInstanceKey
+    }
+
+    package static func usage(_ message: String) -> ClientFailure { ClientFailure(code: .usage, message: message) }
+    package static func refused(_ message: String) -> ClientFailure { ClientFailure(code: .refused, message: message) }
 }
+
+/// An error of the code that reads or writes a transfer's content. It is passed on, not taken for a lost connection.
+package protocol LocalFailure: Error {}

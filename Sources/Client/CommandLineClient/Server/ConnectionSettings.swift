@@ -1,5 +1,5 @@
 /// What is needed to talk to a server.
-struct ConnectionSettings: Equatable, Sendable {
+package struct ConnectionSettings: Equatable, Sendable {
     let address: ServerAddress
     let credentials: Credentials
     /// A PEM file with the certificate authorities to trust instead of the system's.
@@ -11,10 +11,20 @@ struct ConnectionSettings: Equatable, Sendable {
     var keyFile: String?
     /// The tenant that requests are made in; nil leaves it to the server.
     var tenant: String?
+
+    package init(address: ServerAddress, credentials: Credentials, authorityFile: String?, otherAddresses: [ServerAddress] = [], certificateFile: String? = nil, keyFile: String? = nil, tenant: String? = nil) {
+        self.address = address
+        self.credentials = credentials
+        self.authorityFile = authorityFile
+        self.otherAddresses = otherAddresses
+        self.certificateFile = certificateFile
+        self.keyFile = keyFile
+        self.tenant = tenant
+    }
 }
 
 /// How the client says who it is. Never taken from arguments, which are visible to every local user.
-enum Credentials: Equatable, Sendable {
+package enum Credentials: Equatable, Sendable {
     case none
     case bearer(String)
     case basic(user: String, password: String)
@@ -29,7 +39,7 @@ enum Credentials: Equatable, Sendable {
     }
 
     /// A token wins over user and password.
-    init(token: String?, user: String?, password: String?) throws(ClientFailure) {
+    package init(token: String?, user: String?, password: String?) throws(ClientFailure) {
         if let token, !token.isEmpty {
             guard token.utf8.allSatisfy({ $0 > 32 && $0 < 127 }) else {
                 throw .usage("Expected a token of printable ASCII characters in THALWEG_TOKEN")
@@ -45,8 +55,8 @@ enum Credentials: Equatable, Sendable {
 }
 
 /// RFC 4648 base 64 with padding, for one header.
-enum Base64 {
-    static func encoded(_ bytes: [UInt8]) -> String {
+package enum Base64 {
+    package static func encoded(_ bytes: [UInt8]) -> String {
         let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
         var result: [UInt8] = []
         var index = 0

@@ -1,22 +1,27 @@
 import AsyncHTTPClient
-import BuiltInJobs
 import Glibc
-import JSON
+package import JSON
 import NIOCore
 import NIOHTTP1
 import ProcessKit
 import Synchronization
 
 /// An object, or with an empty name its collection, as requests name it.
-struct ObjectAddress: Sendable {
-    var collection: String
-    var name = ""
-    var tenantID: String?
+package struct ObjectAddress: Sendable {
+    package var collection: String
+    package var name = ""
+    package var tenantID: String?
 
-    var text: String { self.name.isEmpty ? self.collection : "\(self.collection)/\(self.name)" }
+    package init(collection: String, name: String = "", tenantID: String? = nil) {
+        self.collection = collection
+        self.name = name
+        self.tenantID = tenantID
+    }
+
+    package var text: String { self.name.isEmpty ? self.collection : "\(self.collection)/\(self.name)" }
 
     /// - Parameter query: what is nil is left out.
-    func request(
+    package func request(
         _ method: APIRequest.Method,
         _ action: String = "",
         query: KeyValuePairs<String, String?> = [:],
@@ -39,14 +44,21 @@ struct ObjectAddress: Sendable {
 }
 
 /// One object on its way to or from a server, never whole in memory.
-final class ObjectTransfer: Sendable {
+package final class ObjectTransfer: Sendable {
     /// What a put says beside the content.
-    struct Terms {
+    package struct Terms {
         var contentType: String
         var metadata: JSONValue?
         /// The key of the version that it may replace.
         var ifMatch: String?
         var overwrites = true
+
+        package init(contentType: String, metadata: JSONValue? = nil, ifMatch: String? = nil, overwrites: Bool = true) {
+            self.contentType = contentType
+            self.metadata = metadata
+            self.ifMatch = ifMatch
+            self.overwrites = overwrites
+        }
     }
 
     /// A regular file as it was when a put began.
@@ -73,15 +85,15 @@ final class ObjectTransfer: Sendable {
     private let watch = IdleWatch()
     private let bytes = Mutex<(done: Int, total: Int?)>((0, nil))
 
-    init(_ connection: ServerConnection) { self.connection = connection }
+    package init(_ connection: ServerConnection) { self.connection = connection }
 
     /// Like `12 of 1,024 MiB`.
-    var progress: String {
+    package var progress: String {
         let (done, total) = self.bytes.withLock { $0 }
         return TerminalText.grouped(done >> 20) + (total.map { " of \(TerminalText.grouped($0 >> 20))" } ?? "") + " MiB"
     }
 
-    static func contentType(ofFile path: String) -> String {
+    package static func contentType(ofFile path: String) -> String {
         let types = [
             "json": "application/json", "pdf": "application/pdf", "xml": "application/xml", "zip": "application/zip",
             "csv": "text/csv", "txt": "text/plain", "png": "image/png", "jpg": "image/jpeg",
@@ -90,7 +102,7 @@ final class ObjectTransfer: Sendable {
     }
 
     /// Sends what can be read from a file or a pipe. A file that changes meanwhile is not stored.
-    func put(_ request: APIRequest, _ terms: Terms, from descriptor: Int32) async throws -> JSONValue {
+    package func put(_ request: APIRequest, _ terms: Terms, from descriptor: Int32) async throws -> JSONValue {
         let source = Source(descriptor)
         return try await self.put(request, terms, canStartOver: source != nil) {
             .stream(self.pieces(of: descriptor, source), length: source.map { .known(Int64($0.size)) } ?? .unknown)
@@ -124,7 +136,7 @@ final class ObjectTransfer: Sendable {
         })
     }
 
-    func put(_ request: APIRequest, _ terms: Terms, bytes: [UInt8]) async throws -> JSONValue {
+    package func put(_ request: APIRequest, _ terms: Terms, bytes: [UInt8]) async throws -> JSONValue {
         try await self.put(request, terms, canStartOver: true) { .bytes(ByteBuffer(bytes: bytes)) }
     }
 
@@ -155,7 +167,7 @@ final class ObjectTransfer: Sendable {
     }
 
     /// - Parameter write: takes the content piece by piece; may block.
-    func get(
+    package func get(
         _ request: APIRequest,
         fields: [(String, String)] = [],
         write: @escaping @Sendable ([UInt8]) throws -> Void
@@ -212,7 +224,7 @@ final class ObjectTransfer: Sendable {
                     }
                 if count >= 0 { return count }
                 guard errno == EINTR else {
-                    throw ClientFailure.usage("cannot read: \(SystemText.description(of: errno))")
+                    throw ClientFailure.usage("cannot read: \(SystemInfo.description(of: errno))")
                 }
             }
         }

@@ -1,15 +1,15 @@
 /// Where the server is: `http://host:port` or `https://host:port`, with an optional path in front of `/v2`.
-struct ServerAddress: Equatable, Sendable {
+package struct ServerAddress: Equatable, Sendable {
     /// What is used when neither `--url` nor `THALWEG_URL` says otherwise.
     static let standard = "http://127.0.0.1:8080"
 
     /// Scheme, host, port and path prefix, without a slash at the end and without `/v2`.
-    let base: String
+    package let base: String
     /// Whether the connection is encrypted.
     let isSecure: Bool
 
     /// Reads an address; throws a usage error that says what was expected.
-    init(_ text: String) throws(ClientFailure) {
+    package init(_ text: String) throws(ClientFailure) {
         let refused = ClientFailure.usage(
             "Expected the server's address as http://HOST:PORT or https://HOST:PORT, but got \"\(text)\""
         )

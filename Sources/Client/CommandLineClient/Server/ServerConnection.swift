@@ -1,26 +1,25 @@
 import AsyncHTTPClient
-import BuiltInJobs
-import JSON
+package import JSON
 import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
 
 /// Sends requests to a server and judges the answers; the only place that knows the HTTP library.
-struct ServerConnection: Sendable {
+package struct ServerConnection: Sendable {
     /// An answer larger than this is not read to its end.
     static let answerBytesLimit = 64 << 20
 
     private let servers: ServerRotation
-    let credentials: Credentials
-    let tenant: String?
+    package let credentials: Credentials
+    package let tenant: String?
     private let client: HTTPClient
 
     /// The node that gets the next request.
-    var address: ServerAddress { self.servers.current }
+    package var address: ServerAddress { self.servers.current }
 
     /// Opens a client for the time of `body` and closes it afterwards.
-    static func with<Result>(
+    package static func with<Result>(
         _ settings: ConnectionSettings,
         body: (ServerConnection) async throws -> Result
     ) async throws -> Result {
@@ -58,10 +57,10 @@ struct ServerConnection: Sendable {
     /// Sends the request, again while the server answers 503 (at most ``RetryDelay/requestAttemptLimit`` times, begun
     /// within ``RetryDelay/requestTimeLimit``), and returns the answer's JSON (null when it has no body).
     @discardableResult
-    func send(_ request: APIRequest) async throws -> JSONValue { try await self.response(to: request).document() }
+    package func send(_ request: APIRequest) async throws -> JSONValue { try await self.response(to: request).document() }
 
     /// The same for an answer of any kind.
-    func response(to request: APIRequest) async throws -> ServerResponse {
+    package func response(to request: APIRequest) async throws -> ServerResponse {
         var retries = RequestRetries()
         while true {
             let response = try await self.exchange(request)
@@ -76,7 +75,7 @@ struct ServerConnection: Sendable {
     /// Sends the request once and returns whatever the server answered; throws only where there is no answer.
     /// The next node is asked if nothing was sent, or if the request only reads. After any other failure, the next
     /// request goes to the next node.
-    func exchange(_ request: APIRequest) async throws -> ServerResponse {
+    package func exchange(_ request: APIRequest) async throws -> ServerResponse {
         var untried = self.servers.inTurn
         var failures: [ClientFailure] = []
         while true {
@@ -161,7 +160,7 @@ struct ServerConnection: Sendable {
                 self.servers.leave(address)
                 guard canStartOver(), try await retries.waitForNext() else { throw doubt ?? failure }
                 untried = self.servers.inTurn
-            } catch  where !(error is JobFailure || Task.isCancelled) {
+            } catch  where !(error is any LocalFailure || Task.isCancelled) {
                 let problem = error as? TransportProblem ?? TransportProblem(error)
                 let failure = problem.failure(for: request, at: address)
                 self.servers.leave(address)
@@ -263,11 +262,11 @@ enum TransportProblem: Error, Equatable {
             + "wants THALWEG_CERT_FILE and THALWEG_KEY_FILE"
     }
 
-    private static let refusedNumber = SystemText.connectionRefused
+    private static let refusedNumber = SystemInfo.connectionRefused
 
     private static func reason(_ error: (any Error)?) -> String {
         guard let error = error as? IOError else { return error.map { String(describing: $0) } ?? "no address" }
-        return SystemText.description(of: error.errnoCode)
+        return SystemInfo.description(of: error.errnoCode)
     }
 
     /// One sentence with what to do next.

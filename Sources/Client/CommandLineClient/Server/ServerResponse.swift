@@ -1,12 +1,12 @@
-import JSON
+package import JSON
 
 /// An answer of the server: status and body bytes.
-struct ServerResponse: Equatable, Sendable {
-    let status: Int
-    let body: [UInt8]
+package struct ServerResponse: Equatable, Sendable {
+    package let status: Int
+    package let body: [UInt8]
 
     /// The body as JSON; null for an empty one. Throws when a success carries something else than JSON.
-    func document() throws(ClientFailure) -> JSONValue {
+    package func document() throws(ClientFailure) -> JSONValue {
         guard !self.body.isEmpty else { return .null }
         do {
             return try JSONParser.parse(self.body)
@@ -17,13 +17,13 @@ struct ServerResponse: Equatable, Sendable {
 }
 
 /// What an answer means for the request.
-enum ResponseJudgement: Equatable, Sendable {
+package enum ResponseJudgement: Equatable, Sendable {
     case success
     /// 503: surely not executed, so it may be sent again.
     case retry(ClientFailure)
     case failure(ClientFailure)
 
-    init(_ response: ServerResponse, to request: APIRequest) {
+    package init(_ response: ServerResponse, to request: APIRequest) {
         if (200..<300).contains(response.status) {
             self = .success
             return
@@ -34,13 +34,13 @@ enum ResponseJudgement: Equatable, Sendable {
 }
 
 /// The error body of the API (RFC 9457 problem details) and how it is told to the user.
-struct Problem: Equatable, Sendable {
-    let status: Int
-    let title: String
-    let detail: String
-    let processInstanceKey: String?
+package struct Problem: Equatable, Sendable {
+    package let status: Int
+    package let title: String
+    package let detail: String
+    package let processInstanceKey: String?
 
-    init(_ response: ServerResponse) {
+    package init(_ response: ServerResponse) {
         self.status = response.status
         let document = (try? JSONParser.parse(response.body)) ?? .null
         self.title = TerminalText.sanitized(document.text("title"))
@@ -56,7 +56,7 @@ struct Problem: Equatable, Sendable {
     }
 
     /// One sentence about what was refused and why, and what to do next.
-    func failure(for request: APIRequest) -> ClientFailure {
+    package func failure(for request: APIRequest) -> ClientFailure {
         let code: ClientFailure.Code
         switch self.status {
         case 503: code = .unavailable

@@ -7,24 +7,24 @@
 #endif
 
 /// Reads whole files that a user names.
-enum FileContents {
+package enum FileContents {
     /// What a deployed file may have; the server's own limit is lower.
-    static let deploymentBytesLimit = 16 << 20
+    package static let deploymentBytesLimit = 16 << 20
     /// What a file of variables may have.
     static let variablesBytesLimit = 16 << 20
 
     /// The bytes of the file at `path`; a usage failure when it cannot be read or is larger than `limit`.
-    static func read(_ path: String, limit: Int) throws(ClientFailure) -> [UInt8] {
+    package static func read(_ path: String, limit: Int) throws(ClientFailure) -> [UInt8] {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
-            throw .usage("cannot read \(path): \(SystemText.description(of: errno))")
+            throw .usage("cannot read \(path): \(SystemInfo.description(of: errno))")
         }
         defer { close(descriptor) }
         return try Self.readAll(descriptor, name: path, limit: limit)
     }
 
     /// Everything on standard input.
-    static func readStandardInput(limit: Int) throws(ClientFailure) -> [UInt8] {
+    package static func readStandardInput(limit: Int) throws(ClientFailure) -> [UInt8] {
         try Self.readAll(STDIN_FILENO, name: "standard input", limit: limit)
     }
 
@@ -37,7 +37,7 @@ enum FileContents {
             guard count > 0 else {
                 let number = errno
                 if number == EINTR { continue }
-                throw .usage("cannot read \(name): \(SystemText.description(of: number))")
+                throw .usage("cannot read \(name): \(SystemInfo.description(of: number))")
             }
             bytes.append(contentsOf: chunk[..<count])
             guard bytes.count <= limit else {

@@ -20,14 +20,14 @@ private struct SignalSources: @unchecked Sendable {
 }
 
 /// SIGINT and SIGTERM as a stream, so that a command can end in its own time.
-enum Interrupts {
+package enum Interrupts {
     /// Lets writing to a closed pipe fail with an error instead of ending the process.
-    static func ignoreBrokenPipes() {
+    package static func ignoreBrokenPipes() {
         _ = signal(SIGPIPE, SIG_IGN)
     }
 
     /// Takes both signals over from their default action; each arrival yields once until the stream is dropped.
-    static func stream() -> AsyncStream<Int32> {
+    package static func stream() -> AsyncStream<Int32> {
         AsyncStream(bufferingPolicy: .bufferingNewest(2)) { continuation in
             let sources = [SIGINT, SIGTERM].map { number in
                 _ = signal(number, SIG_IGN)

@@ -1,12 +1,12 @@
 import Glibc
 
 /// Reads passwords and tokens. They are never arguments, which every local user could see.
-enum PasswordPrompt {
+package enum PasswordPrompt {
     /// What a command's help says about it.
-    static let explanation = "The password is asked for, or read as one line from standard input."
+    package static let explanation = "The password is asked for, or read as one line from standard input."
 
     /// A new password, which a person types twice.
-    static func read(for username: String) throws(ClientFailure) -> String {
+    package static func read(for username: String) throws(ClientFailure) -> String {
         let password = try Self.secret("New password for \(TerminalText.sanitized(username)): ")
         guard Self.ask("The same again: ") ?? password == password else {
             throw .usage("Expected the same password twice")
@@ -15,7 +15,7 @@ enum PasswordPrompt {
     }
 
     /// From the terminal, or else a line of standard input.
-    static func secret(_ question: String, noun: String = "password") throws(ClientFailure) -> String {
+    package static func secret(_ question: String, noun: String = "password") throws(ClientFailure) -> String {
         guard let line = Self.ask(question) ?? readLine(), !line.isEmpty else {
             throw .usage("Expected a \(noun) on standard input")
         }

@@ -1,4 +1,4 @@
-import ArgumentParser
+package import ArgumentParser
 
 #if canImport(Glibc)
     import Glibc
@@ -10,7 +10,7 @@ import ArgumentParser
 
 extension ClientCommands {
     /// Ends the process.
-    static func exit(_ code: ExitCode) -> Never {
+    package static func exit(_ code: ExitCode) -> Never {
         #if canImport(Glibc)
             Glibc.exit(code.rawValue)
         #elseif canImport(Musl)

@@ -1,5 +1,5 @@
 /// Runs `work`, and cancels it if `alarm` throws first. Both have ended when this returns.
-func race<Value: Sendable>(
+package func race<Value: Sendable>(
     _ work: @escaping @Sendable () async throws -> Value,
     against alarm: @escaping @Sendable () async throws -> Void
 ) async throws -> Value {

@@ -9,17 +9,17 @@ import Synchronization
 #endif
 
 /// What is known about where output goes.
-struct Terminal: Equatable, Sendable {
+package struct Terminal: Equatable, Sendable {
     /// Columns to fit tables into; nil: do not shorten anything (a file, a pipe).
-    var width: Int?
-    let style: TextStyle
+    package var width: Int?
+    package let style: TextStyle
     /// Whether progress may be shown on standard error.
-    let showsProgress: Bool
+    package let showsProgress: Bool
     /// Whether standard output is a terminal, where printed lines are progress enough.
-    let isOutputTerminal: Bool
+    package let isOutputTerminal: Bool
 
     /// Decides from the facts: a terminal's own size wins over `COLUMNS`; `NO_COLOR` and `TERM=dumb` switch colour off.
-    init(
+    package init(
         isOutputTerminal: Bool,
         isErrorTerminal: Bool,
         reportedWidth: Int,
@@ -35,27 +35,27 @@ struct Terminal: Equatable, Sendable {
     }
 
     /// Asks the operating system.
-    static func current() -> Terminal {
+    package static func current() -> Terminal {
         var size = winsize()
         let isKnown = ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0
         return Terminal(
             isOutputTerminal: isatty(STDOUT_FILENO) == 1,
             isErrorTerminal: isatty(STDERR_FILENO) == 1,
             reportedWidth: isKnown ? Int(size.ws_col) : 0,
-            environment: SystemText.environment
+            environment: SystemInfo.environment
         )
     }
 }
 
 /// Writes to standard output and standard error without buffering, so that lines of a running command appear at once.
-enum Console {
+package enum Console {
     /// Writes `text` and a line feed to standard output; throws when its reader is gone or the disk is full.
-    static func line(_ text: String) throws(ClientFailure) {
+    package static func line(_ text: String) throws(ClientFailure) {
         try Self.lines([text])
     }
 
     /// Writes all lines with one call.
-    static func lines(_ lines: [String]) throws(ClientFailure) {
+    package static func lines(_ lines: [String]) throws(ClientFailure) {
         guard !lines.isEmpty else { return }
         if let captured = CapturedOutput.current { return captured.page.withLock { $0.lines += lines } }
         try Self.output(lines.joined(separator: "\n") + "\n")
@@ -63,7 +63,7 @@ enum Console {
 
     /// Draws over the last page, which does not flicker and leaves the terminal nothing to restore. Lines that would
     /// scroll the first ones away are left out.
-    static func redraw(_ lines: [String], footer: [String] = []) throws(ClientFailure) {
+    package static func redraw(_ lines: [String], footer: [String] = []) throws(ClientFailure) {
         var size = winsize()
         let height = ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0 && size.ws_row > 0 ? Int(size.ws_row) : .max
         let room = max(2, height - footer.count - 2)
@@ -72,29 +72,29 @@ enum Console {
     }
 
     /// Writes a note for the user to standard error; a closed standard error is nobody's problem.
-    static func note(_ text: String) {
+    package static func note(_ text: String) {
         if let captured = CapturedOutput.current { return captured.page.withLock { $0.notes.append(text) } }
         _ = Self.write(text + "\n", to: STDERR_FILENO)
     }
 
     /// Asks on standard error; nil if nobody is there to answer.
-    static func answer(to question: String) -> String? {
+    package static func answer(to question: String) -> String? {
         guard isatty(STDIN_FILENO) == 1 else { return nil }
         Self.progress(question)
         return readLine().map { String($0.drop { $0 == " " }.prefix { $0 != " " }) }
     }
 
     /// Writes to standard error without a line feed.
-    static func progress(_ text: String) {
+    package static func progress(_ text: String) {
         _ = Self.write(text, to: STDERR_FILENO)
     }
 
     /// Writes to standard output as it is.
-    static func output(_ text: String) throws(ClientFailure) {
+    package static func output(_ text: String) throws(ClientFailure) {
         let number = Self.write(text, to: STDOUT_FILENO)
         if number == EPIPE { throw ClientFailure(code: .outputClosed, message: "") }
         if number != 0 {
-            throw .refused("cannot write to standard output: \(SystemText.description(of: number))")
+            throw .refused("cannot write to standard output: \(SystemInfo.description(of: number))")
         }
     }
 

@@ -1,7 +1,7 @@
-import JSON
+package import JSON
 
 /// What a worker asks for, the same in every poll.
-struct JobQuery: Equatable, Sendable {
+package struct JobQuery: Equatable, Sendable {
     /// Time between the end of a command's allowance and the end of its activation, so that the command can be
     /// killed and its failure reported before the server offers the job to somebody else.
     static let reportingMargin: Duration = .seconds(10)
@@ -19,30 +19,40 @@ struct JobQuery: Equatable, Sendable {
     /// Whether jobs of all tenants of the worker are wanted.
     var isForOwnTenants = false
 
+    package init(type: String, worker: String, commandTimeout: Duration, fetchedVariables: [String], isLeased: Bool, lease: Duration? = nil, isForOwnTenants: Bool = false) {
+        self.type = type
+        self.worker = worker
+        self.commandTimeout = commandTimeout
+        self.fetchedVariables = fetchedVariables
+        self.isLeased = isLeased
+        self.lease = lease
+        self.isForOwnTenants = isForOwnTenants
+    }
+
     /// The activation timeout told to the server.
     var activationTimeout: Duration { self.lease ?? self.commandTimeout + Self.reportingMargin }
 }
 
 /// A job as the server handed it out, as far as the worker needs it.
-struct ActivatedJob: Equatable, Sendable {
-    let key: String
-    let type: String
-    let retries: Int
+package struct ActivatedJob: Equatable, Sendable {
+    package let key: String
+    package let type: String
+    package let retries: Int
     /// When the activation ends, in milliseconds since 1970 by the server's clock.
-    let deadline: Int
-    let processInstanceKey: String
-    let processID: String
-    let elementID: String
-    let elementInstanceKey: String
-    let tenantID: String
-    let variables: JSONValue
-    let customHeaders: JSONValue
-    let leaseToken: String?
+    package let deadline: Int
+    package let processInstanceKey: String
+    package let processID: String
+    package let elementID: String
+    package let elementInstanceKey: String
+    package let tenantID: String
+    package let variables: JSONValue
+    package let customHeaders: JSONValue
+    package let leaseToken: String?
     /// By `Attempt.now`: the activation began no earlier.
-    let askedAt: Int64
+    package let askedAt: Int64
 
     /// Reads one entry of an activation's answer; nil when it has no key.
-    init?(_ value: JSONValue, askedAt: Int64 = 0) {
+    package init?(_ value: JSONValue, askedAt: Int64 = 0) {
         guard let key = value.member("jobKey")?.stringValue, !key.isEmpty else { return nil }
         self.key = key
         self.type = value.member("type")?.stringValue ?? ""
@@ -60,12 +70,12 @@ struct ActivatedJob: Equatable, Sendable {
     }
 
     /// The jobs of an activation's answer; entries without a key are left out.
-    static func list(_ answer: JSONValue, askedAt: Int64 = 0) -> [ActivatedJob] {
+    package static func list(_ answer: JSONValue, askedAt: Int64 = 0) -> [ActivatedJob] {
         (answer.member("jobs")?.arrayValue ?? []).compactMap { ActivatedJob($0, askedAt: askedAt) }
     }
 
     /// What the command finds in its environment; no value holds a NUL byte, which an environment cannot carry.
-    var environment: [(name: String, value: String)] {
+    package var environment: [(name: String, value: String)] {
         let facts = [
             ("THALWEG_JOB_KEY", self.key),
             ("THALWEG_JOB_TYPE", self.type),

@@ -1,31 +1,14 @@
-import BuiltInJobs
 import JSON
 
 /// What a worker does with each job.
-protocol JobWork: Sendable {
+package protocol JobWork: Sendable {
     func outcome(of job: ActivatedJob) async -> JobOutcome
     /// What is reported in place of an outcome that the server does not take.
     func failure(of job: ActivatedJob, refusedBecause reason: String) -> JobOutcome
 }
 
-/// The work of `thalweg work`: one command for each job.
-struct CommandWork: JobWork {
-    let rules: OutcomeRules
-    let runner: CommandRunner
-
-    func outcome(of job: ActivatedJob) async -> JobOutcome {
-        let result = await self.runner.run(input: job.variables.serialized(), environment: job.environment)
-        return self.rules.outcome(of: result, retries: job.retries)
-    }
-
-    func failure(of job: ActivatedJob, refusedBecause reason: String) -> JobOutcome {
-        let message = "the result was refused: \(reason)"
-        return .failed(retries: max(0, job.retries - 1), message: message, backoff: self.rules.backoff)
-    }
-}
-
 /// Carries out what a ``WorkerState`` decides: polls the server, has the work done, reports its outcomes.
-struct JobWorker: Sendable {
+package struct JobWorker: Sendable {
     /// How long the server may hold a poll open when there is no job.
     static let longPoll: Duration = .seconds(10)
     /// How much longer than the activation an outcome is offered to a server that does not answer.
@@ -35,13 +18,25 @@ struct JobWorker: Sendable {
     let query: JobQuery
     let settings: WorkerState.Settings
     let work: any JobWork
+    /// The clock, in milliseconds, that stamps each job with the time of its poll.
+    let now: @Sendable () -> Int64
     /// Called for each job that has ended.
     let onReport: @Sendable (JobReport) throws -> Void
     /// Called with notes for the user.
     let onNote: @Sendable (WorkerState.Note) -> Void
 
+    package init(connection: ServerConnection, query: JobQuery, settings: WorkerState.Settings, work: any JobWork, now: @escaping @Sendable () -> Int64 = { 0 }, onReport: @escaping @Sendable (JobReport) throws -> Void, onNote: @escaping @Sendable (WorkerState.Note) -> Void) {
+        self.connection = connection
+        self.query = query
+        self.settings = settings
+        self.work = work
+        self.now = now
+        self.onReport = onReport
+        self.onNote = onNote
+    }
+
     /// Works until the state decides to end; returns what was done. `interrupts` yields once per signal.
-    func run(interrupts: AsyncStream<Int32>) async throws -> (tally: WorkerState.Tally, failure: ClientFailure?) {
+    package func run(interrupts: AsyncStream<Int32>) async throws -> (tally: WorkerState.Tally, failure: ClientFailure?) {
         let (inputs, feed) = AsyncStream.makeStream(of: WorkerState.Input.self)
         // Any other kind of group would hold on to every task that has ended.
         return try await withThrowingDiscardingTaskGroup { group in
@@ -103,7 +98,7 @@ struct JobWorker: Sendable {
         // For all that a worker knows, a lease begins with its poll: most of it has to be left afterwards.
         let wait = min(Self.longPoll, self.query.lease.map { $0 / 3 } ?? Self.longPoll)
         let request = APIRequest.activateJobs(self.query, count: count, longPoll: isLong ? wait : nil)
-        let askedAt = Attempt.now
+        let askedAt = self.now()
         do {
             let response = try await self.connection.exchange(request)
             switch ResponseJudgement(response, to: request) {

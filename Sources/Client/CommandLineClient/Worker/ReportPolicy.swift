@@ -1,5 +1,5 @@
 /// What to do after an attempt to report a job's outcome.
-enum ReportPolicy: Equatable, Sendable {
+package enum ReportPolicy: Equatable, Sendable {
     /// The server knows.
     case done
     /// Try again; `isUncertain` when the attempt may have succeeded without our knowing.
@@ -10,7 +10,7 @@ enum ReportPolicy: Equatable, Sendable {
     case giveUp(String)
 
     /// Judges the answer to a report. After an uncertain attempt, "no such job" means that it had succeeded.
-    static func next(after response: ServerResponse, to request: APIRequest, isUncertain: Bool) -> ReportPolicy {
+    package static func next(after response: ServerResponse, to request: APIRequest, isUncertain: Bool) -> ReportPolicy {
         switch ResponseJudgement(response, to: request) {
         case .success: return .done
         case .retry: return .again(isUncertain: isUncertain)
@@ -26,7 +26,7 @@ enum ReportPolicy: Equatable, Sendable {
     }
 
     /// Judges an attempt without an answer.
-    static func next(after failure: ClientFailure, isUncertain: Bool) -> ReportPolicy {
+    package static func next(after failure: ClientFailure, isUncertain: Bool) -> ReportPolicy {
         switch failure.code {
         case .unavailable: .again(isUncertain: isUncertain)
         case .unknown: .again(isUncertain: true)
@@ -35,7 +35,7 @@ enum ReportPolicy: Equatable, Sendable {
     }
 
     /// Whether a failed poll may succeed later: everything but a request that is wrong or not allowed.
-    static func isPassing(_ failure: ClientFailure) -> Bool {
+    package static func isPassing(_ failure: ClientFailure) -> Bool {
         switch failure.code {
         case .unavailable, .unknown: true
         case .refused: failure.status.map { $0 == 429 || $0 >= 500 } ?? false

@@ -2,9 +2,9 @@
 ///
 /// At most one poll is under way, and it asks for as many jobs as there are free places, so that a job never waits
 /// here while its activation runs out.
-struct WorkerState: Equatable, Sendable {
+package struct WorkerState: Equatable, Sendable {
     /// What the user asked for.
-    struct Settings: Equatable, Sendable {
+    package struct Settings: Equatable, Sendable {
         /// Commands at the same time.
         let parallel: Int
         /// End after that many jobs; nil: never.
@@ -14,6 +14,13 @@ struct WorkerState: Equatable, Sendable {
         /// While jobs are waiting and most places are taken, wait a moment for more to become free: a poll costs the
         /// cluster as much as a short job does.
         var gathersPlaces = false
+
+        package init(parallel: Int, jobLimit: Int?, endsWhenIdle: Bool, gathersPlaces: Bool = false) {
+            self.parallel = parallel
+            self.jobLimit = jobLimit
+            self.endsWhenIdle = endsWhenIdle
+            self.gathersPlaces = gathersPlaces
+        }
     }
 
     /// What happened.
@@ -52,12 +59,12 @@ struct WorkerState: Equatable, Sendable {
     }
 
     /// What the user is told.
-    enum Note: Equatable, Sendable {
+    package enum Note: Equatable, Sendable {
         case lostServer(String)
         case foundServer
         case ending(running: Int)
 
-        var text: String {
+        package var text: String {
             switch self {
             case .lostServer(let text): text
             case .foundServer: "connected again"
@@ -68,7 +75,7 @@ struct WorkerState: Equatable, Sendable {
     }
 
     /// How many jobs ended in which way.
-    struct Tally: Equatable, Sendable {
+    package struct Tally: Equatable, Sendable {
         var completed = 0
         var failed = 0
         var threw = 0
@@ -76,7 +83,7 @@ struct WorkerState: Equatable, Sendable {
         var unreported = 0
 
         /// One line for the user.
-        var summary: String {
+        package var summary: String {
             let total = self.completed + self.failed + self.threw + self.unreported
             var parts = ["\(self.completed) completed", "\(self.failed) failed"]
             if self.threw > 0 { parts.append("\(self.threw) with a BPMN error") }
@@ -119,7 +126,7 @@ struct WorkerState: Equatable, Sendable {
     private var hasBacklog = false
     private var isGathering = false
 
-    init(settings: Settings) {
+    package init(settings: Settings) {
         self.settings = settings
     }
 
@@ -235,16 +242,4 @@ struct WorkerState: Equatable, Sendable {
         (self.asking, self.asked) = (.polling, self.places)
         return [.poll(count: self.places, isLong: !self.settings.endsWhenIdle)]
     }
-}
-
-/// How one job ended.
-struct JobReport: Equatable, Sendable {
-    let jobKey: String
-    let outcome: JobOutcome
-    /// Why the server does not know of it; nil when it does.
-    let reportFailure: String?
-    /// How long the command ran.
-    let elapsed: Duration
-
-    var isReported: Bool { self.reportFailure == nil }
 }

@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// What `alarms` prints. Texts are wrapped, never cut: their ends say what to do.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `alarms`: what is wrong, and what to do about it.

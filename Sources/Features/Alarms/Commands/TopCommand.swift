@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 
 /// `top`: the cluster, live.
 struct TopCommand: AsyncParsableCommand {

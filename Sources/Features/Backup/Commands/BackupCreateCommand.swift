@@ -1,4 +1,5 @@
 package import ArgumentParser
+import CommandLineClient
 import JSON
 import ProcessKit
 import Synchronization

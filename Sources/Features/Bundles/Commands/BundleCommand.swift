@@ -2,7 +2,9 @@ import ArgumentParser
 import BPMNModel
 import BPMNParsing
 import Bundles
+import CommandLineClient
 import JSON
+import ProcessesCommands
 
 /// `bundle`: jobs in a YAML file.
 struct BundleCommand: AsyncParsableCommand {

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Bundles
+import CommandLineClient
 import JSON
+import ProcessesCommands
 
 /// `bundle run`: deploys a bundle, starts it, and follows the run.
 struct BundleRunCommand: AsyncParsableCommand {

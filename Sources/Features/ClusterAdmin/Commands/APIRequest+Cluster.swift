@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// What an operator asks of a cluster.

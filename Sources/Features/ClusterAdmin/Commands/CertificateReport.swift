@@ -1,4 +1,5 @@
 import ClusterCertificates
+import CommandLineClient
 import JSON
 
 /// What `certs show` prints.

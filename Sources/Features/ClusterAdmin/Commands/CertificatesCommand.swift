@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterCertificates
+import CommandLineClient
 
 /// `certs`: the certificates by which the nodes of a cluster know each other. Works on files; asks no server.
 struct CertificatesCommand: AsyncParsableCommand {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 
 /// `cluster choose-state`.
 struct ClusterChooseStateCommand: AsyncParsableCommand {

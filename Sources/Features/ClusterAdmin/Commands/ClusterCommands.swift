@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `cluster status`: is the cluster well, who leads, how far is this node?

@@ -1,3 +1,4 @@
+package import CommandLineClient
 import JSON
 
 /// A node's way into a running cluster.

@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// The cluster's condition, judged from what one server answered.

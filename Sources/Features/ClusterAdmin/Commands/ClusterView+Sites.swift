@@ -1,3 +1,5 @@
+import CommandLineClient
+
 /// How the voters are spread over sites.
 extension ClusterView {
     /// A line for each site, with what its loss would mean; none if no member names its site.

@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// A cluster's members and groups as one of its nodes sees them.

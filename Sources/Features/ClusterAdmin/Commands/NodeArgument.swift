@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 
 /// A node's id on the command line.
 struct NodeArgument: Equatable, Sendable, CustomStringConvertible {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `quarantine`: what the server does not execute any more.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// Users, roles, groups, tenants or mapping rules: their commands differ only in these words.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `permissions`: what the API calls authorizations.

@@ -1,6 +1,7 @@
 import ArgumentParser
-import BuiltInJobs
+import CommandLineClient
 import JSON
+import ProcessKit
 
 /// What concerns a collection as a whole.
 extension ObjectsCommand {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import Glibc
 import JSON
 
@@ -230,6 +231,6 @@ struct ObjectsCommand: AsyncParsableCommand {
 extension ClientFailure {
     /// What the system did not do to a file that the user has named.
     static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> ClientFailure {
-        .usage("cannot \(verb) \(path): \(SystemText.description(of: number))")
+        .usage("cannot \(verb) \(path): \(SystemInfo.description(of: number))")
     }
 }

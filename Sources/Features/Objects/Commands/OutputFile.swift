@@ -1,3 +1,4 @@
+import CommandLineClient
 import Glibc
 import ProcessKit
 

@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// What a change of a process instance would come to, for people.

@@ -1,3 +1,4 @@
+import CommandLineClient
 import Subprocess
 import Synchronization
 import SystemPackage

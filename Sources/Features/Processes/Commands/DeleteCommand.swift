@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 
 /// `delete`: takes deployed process definitions out of use.
 struct DeleteCommand: AsyncParsableCommand {

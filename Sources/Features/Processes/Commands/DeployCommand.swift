@@ -1,9 +1,10 @@
-import ArgumentParser
+package import ArgumentParser
+package import CommandLineClient
 import JSON
 
 /// `deploy`: sends models and the files they link to as one deployment.
-struct DeployCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct DeployCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "deploy",
         abstract: "Deploy process models, bundles, and the files that their jobs link to.",
         discussion: """
@@ -26,7 +27,9 @@ struct DeployCommand: AsyncParsableCommand {
 
     @OptionGroup var common: CommonOptions
 
-    func run() async throws {
+    package init() {}
+
+    package func run() async throws {
         try await self.common.perform { session in
             let form = try Self.form(of: self.files, tenantID: session.connection.tenant) {
                 path throws(ClientFailure) in
@@ -46,7 +49,7 @@ struct DeployCommand: AsyncParsableCommand {
     }
 
     /// The form of all files, each under its base name; two files of one name are refused.
-    static func form(
+    package static func form(
         of paths: [String],
         tenantID: String?,
         read: (String) throws(ClientFailure) -> [UInt8]

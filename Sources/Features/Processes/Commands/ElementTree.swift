@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// The element instances of one process instance as an indented list: each scope followed by what runs in it.

@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// What the active elements of a process instance wait for, as the server's lists say it.

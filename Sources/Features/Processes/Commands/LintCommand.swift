@@ -1,12 +1,13 @@
-import ArgumentParser
+package import ArgumentParser
 import BPMNModel
 import BPMNParsing
 import Bundles
+import CommandLineClient
 import JSON
 
 /// `lint`: checks models as a deployment does, without a server.
-struct LintCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct LintCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "lint",
         abstract: "Check process models and bundles without a server.",
         discussion: """
@@ -28,9 +29,11 @@ struct LintCommand: ParsableCommand {
     @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
     var isJSON = false
 
-    func run() throws { try Self.check(self.files, isJSON: self.isJSON) }
+    package init() {}
 
-    static func check(_ files: [String], isJSON: Bool) throws {
+    package func run() throws { try Self.check(self.files, isJSON: self.isJSON) }
+
+    package static func check(_ files: [String], isJSON: Bool) throws {
         var count = 0
         try ClientCommands.readingFiles(isJSON: isJSON) {
             for file in files {

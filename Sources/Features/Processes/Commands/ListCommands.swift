@@ -1,5 +1,5 @@
 import ArgumentParser
-import ClusterCertificates
+import CommandLineClient
 import JSON
 
 /// `instances`: lists process instances.
@@ -44,11 +44,11 @@ struct InstancesCommand: AsyncParsableCommand {
             "Only those started since then: 2h for two hours ago, or 2026-03-01T12:00:00Z.",
             valueName: "time"
         ),
-        transform: Self.time
+        transform: TimeArgument.argument
     )
     var since: String?
 
-    @Option(help: ArgumentHelp("Only those started before then.", valueName: "time"), transform: Self.time)
+    @Option(help: ArgumentHelp("Only those started before then.", valueName: "time"), transform: TimeArgument.argument)
     var until: String?
 
     @OptionGroup var list: ListOptions
@@ -68,13 +68,6 @@ struct InstancesCommand: AsyncParsableCommand {
         }
     }
 
-    static func time(_ text: String) throws -> String {
-        let ago = DurationArgument(parsing: text).map { UTCTime.now() - $0.milliseconds / 1_000 }
-        guard let seconds = ago ?? UTCTime.seconds(text) else {
-            throw ValidationError("Expected a duration like 2h, or a time like 2026-03-01T12:00:00Z")
-        }
-        return UTCTime.text(seconds)
-    }
 }
 
 /// `incidents`: lists what waits for an operator.

@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// The tables of the listing commands.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// Options that name process instances by what they have in common, in place of keys.

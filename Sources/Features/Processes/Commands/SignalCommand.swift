@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `signal`: broadcasts signals and lists who waits for them.

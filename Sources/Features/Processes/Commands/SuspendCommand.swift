@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 
 /// `suspend`: has process instances stand still.
 struct SuspendCommand: AsyncParsableCommand {

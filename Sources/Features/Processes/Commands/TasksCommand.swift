@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `tasks`: user tasks; lists them unless told otherwise.
@@ -154,33 +155,5 @@ struct TasksCompleteCommand: AsyncParsableCommand {
             try await session.connection.send(.completeUserTask(self.key.text, variables: variables))
             try session.confirm("userTaskKey", self.key, "completed", "user task \(self.key) completed")
         }
-    }
-}
-
-extension Session {
-    /// Says that a command without an answer of its own was carried out.
-    func confirm(_ keyName: String, _ key: KeyArgument, _ result: String, _ text: String) throws(ClientFailure) {
-        var fields = JSONFields()
-        fields[keyName] = .string(key.text)
-        fields["result"] = .string(result)
-        try self.show(fields.value) { [TerminalText.sanitized(text)] }
-    }
-
-    /// Carries out `action` for each key in order. A refused one does not keep the others from their turn; the first
-    /// failure decides the exit code. What makes all others pointless (no server, unknown outcome) ends at once.
-    func forEach(_ keys: [KeyArgument], _ action: (KeyArgument) async throws -> Void) async throws {
-        var firstFailure: ClientFailure?
-        for key in keys {
-            do {
-                try await action(key)
-            } catch let failure as ClientFailure where failure.code == .refused {
-                if keys.count > 1 { CommonOptions.report(failure, isJSON: self.isJSON) }
-                firstFailure = firstFailure ?? failure
-            }
-        }
-        guard let firstFailure else { return }
-        // Already told above when there were several.
-        let message = keys.count > 1 ? "" : firstFailure.message
-        throw ClientFailure(code: firstFailure.code, message: message, status: firstFailure.status)
     }
 }

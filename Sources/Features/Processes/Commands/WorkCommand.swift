@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `work`: a job worker that runs a shell command per job.
@@ -128,7 +129,7 @@ struct WorkCommand: AsyncParsableCommand {
             connection: session.connection,
             query: JobQuery(
                 type: self.type,
-                worker: self.worker ?? "thalweg-\(SystemText.hostName())-\(SystemText.processIdentifier())",
+                worker: self.worker ?? "thalweg-\(SystemInfo.hostName())-\(SystemInfo.processIdentifier())",
                 commandTimeout: self.timeout.duration,
                 fetchedVariables: self.fetchedVariables,
                 isLeased: self.isLeased
@@ -149,48 +150,5 @@ struct WorkCommand: AsyncParsableCommand {
             onReport: { report in try Console.line(isJSON ? report.document.compactText : report.line) },
             onNote: { Console.note(TerminalText.sanitizedLines($0.text)) }
         )
-    }
-}
-
-extension JobReport {
-    /// One line for people.
-    var line: String {
-        let milliseconds = self.elapsed.wholeMilliseconds
-        let time = milliseconds < 1_000 ? "\(milliseconds) ms" : "\(milliseconds / 1_000).\(milliseconds / 100 % 10) s"
-        let text: String
-        switch self.outcome {
-        case .completed: text = "completed in \(time)"
-        case .failed(let retries, let message, _):
-            text = "failed after \(time), \(retries) \(retries == 1 ? "retry" : "retries") left: \(message)"
-        case .threw(let code, let message, _):
-            text = "BPMN error \(code) after \(time)" + (message.isEmpty ? "" : ": \(message)")
-        case .released(_, let reason): text = "given up after \(time): \(reason)"
-        }
-        let unreported = self.reportFailure.map { " (the server does not know: \($0))" } ?? ""
-        return TerminalText.sanitized("job \(self.jobKey) \(text)\(unreported)")
-    }
-
-    /// One line for programs.
-    var document: JSONValue {
-        var fields = JSONFields()
-        fields["jobKey"] = .string(self.jobKey)
-        switch self.outcome {
-        case .completed: fields["outcome"] = .string("completed")
-        case .failed(let retries, let message, _):
-            fields["outcome"] = .string("failed")
-            fields["retries"] = .integer(retries)
-            fields["errorMessage"] = .string(message)
-        case .threw(let code, let message, _):
-            fields["outcome"] = .string("bpmnError")
-            fields["errorCode"] = .string(code)
-            fields["errorMessage"] = message.isEmpty ? nil : .string(message)
-        case .released(_, let reason):
-            fields["outcome"] = .string("released")
-            fields["errorMessage"] = .string(reason)
-        }
-        fields["isReported"] = .bool(self.isReported)
-        fields["reportError"] = self.reportFailure.map { .string($0) }
-        fields["milliseconds"] = .integer(self.elapsed.wholeMilliseconds)
-        return fields.value
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
-import BuiltInJobs
+import CommandLineClient
 import JSON
+import ProcessKit
 
 /// `connections`: how built-in jobs reach other systems.
 struct ConnectionsCommand: AsyncParsableCommand {
@@ -39,7 +40,8 @@ struct ConnectionsCommand: AsyncParsableCommand {
                 collection: "/connections",
                 subject: "connections",
                 sortField: "name",
-                root: root
+                root: root,
+                filtersByTenant: true
             )
             let format = ListFormat(
                 emptyText: "no connections; make one with: thalweg connections set",

@@ -1,6 +1,8 @@
 import BuiltInJobs
+import CommandLineClient
 import Compression
 import JSON
+import ProcessKit
 
 /// Fetches the logs that are longer than what is replicated, a MiB at a time, and shows or searches them here.
 struct WholeLogs {

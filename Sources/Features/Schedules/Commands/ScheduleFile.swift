@@ -1,4 +1,5 @@
 import Bundles
+import CommandLineClient
 import JSON
 
 /// A YAML file with calendars and schedules, each under its name (docs/schedules.md). The server checks the

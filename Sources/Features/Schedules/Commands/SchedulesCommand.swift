@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import JSON
 
 /// `schedules`: what starts processes by itself.
@@ -161,7 +162,7 @@ struct SchedulesCommand: AsyncParsableCommand {
 
         @Option(
             help: ArgumentHelp("Only those due since then: 2h, or 2026-03-01T12:00:00Z.", valueName: "time"),
-            transform: InstancesCommand.time
+            transform: TimeArgument.argument
         )
         var since: String?
 
@@ -171,7 +172,7 @@ struct SchedulesCommand: AsyncParsableCommand {
         func run() async throws {
             try await self.common.perform { session in
                 var search = SearchRequest(collection: "/schedule-runs", subject: "runs", sortField: "runKey")
-                (search.isDescending, search.root) = (true, APIRequest.ownRoot)
+                (search.isDescending, search.root, search.filtersByTenant) = (true, APIRequest.ownRoot, true)
                 search.filter["scheduleName"] = self.name.map { .string($0) }
                 let states = self.state?.split(separator: ",").map { JSONValue.string($0.uppercased()) }
                 search.filter["state"] = states.map { JSONValue(members: ["$in": .array($0)]) }

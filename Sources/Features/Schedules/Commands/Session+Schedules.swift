@@ -1,5 +1,6 @@
-import BuiltInJobs
+import CommandLineClient
 import JSON
+import ProcessKit
 
 /// Where schedules or calendars are in the API.
 enum ScheduleCollection: String {
@@ -12,7 +13,8 @@ enum ScheduleCollection: String {
             collection: "/\(self.rawValue)s",
             subject: "\(self.rawValue)s",
             sortField: "name",
-            root: APIRequest.ownRoot
+            root: APIRequest.ownRoot,
+            filtersByTenant: true
         )
     }
 }
@@ -28,15 +30,6 @@ extension Session {
     ) -> APIRequest {
         let named = APIRequest(method, "\(collection.rawValue)s", name, about: "").path
         return self.request(method, path: named + (action.map { "/" + $0 } ?? ""), body, about: "\(collection) \(name)")
-    }
-
-    /// A request below `/thalweg/v1` that names its tenant in the query.
-    func request(_ method: APIRequest.Method, path: String, _ body: JSONValue?, about subject: String) -> APIRequest {
-        let query = self.connection.tenant.map { "?tenantId=" + $0.percentEncoded } ?? ""
-        var request = APIRequest(method: method, root: APIRequest.ownRoot, path: path + query, subject: subject)
-        if let body { request.body = .json(body) }
-        request.isForAllTenants = true
-        return request
     }
 
     /// Creates or changes one, and says which of the two it was.

@@ -1,6 +1,7 @@
 import CJobs
 import Foundation
 import JSON
+import ProcessKit
 
 /// Puts `***` where secrets stand. It guards against accidents: a job that wants to show a secret can disguise it.
 package struct SecretMask: Sendable {
@@ -76,17 +77,5 @@ package struct SecretMask: Sendable {
     private static func openStart(of secret: [UInt8], in bytes: [UInt8]) -> Int {
         let starts = max(0, bytes.count - secret.count + 1)..<bytes.count
         return starts.first { bytes[$0] == secret[0] && secret.starts(with: bytes[$0...]) } ?? bytes.count
-    }
-}
-
-extension String {
-    /// With `%XX` for all but the characters that mean nothing in an address.
-    package var percentEncoded: String {
-        utf8.map { byte in
-            switch Unicode.Scalar(byte) {
-            case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
-            default: "%" + String(0x100 + Int(byte), radix: 16, uppercase: true).dropFirst()
-            }
-        }.joined()
     }
 }

@@ -4,6 +4,7 @@ import JSON
 import NIOCore
 import NIOHTTP1
 import NIOSSL
+import ProcessKit
 import Synchronization
 
 /// The hosts that jobs may send requests to. They go by name: what a name stands for is up to its owner.

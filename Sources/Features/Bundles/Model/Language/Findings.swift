@@ -1,5 +1,6 @@
 import BPMNParsing
 import JSON
+import Suggestions
 
 /// What is wrong with one file.
 struct Findings {

@@ -1,3 +1,4 @@
+import CommandLineClient
 import ProcessKit
 import Subprocess
 import Synchronization
@@ -133,7 +134,7 @@ package struct LocalCluster: Sendable {
     }
 
     private static func cannotRemove(_ path: String) -> LocalClusterError {
-        LocalClusterError("Expected to remove '\(path)', but got: \(SystemText.description(of: errno))")
+        LocalClusterError("Expected to remove '\(path)', but got: \(SystemInfo.description(of: errno))")
     }
 
     private static func makeFolder(_ path: String) throws(LocalClusterError) {
@@ -141,7 +142,7 @@ package struct LocalCluster: Sendable {
         for part in path.split(separator: "/") {
             partial += "/\(part)"
             guard mkdir(partial, 0o750) == 0 || errno == EEXIST else {
-                throw LocalClusterError("Expected to make '\(partial)', but got: \(SystemText.description(of: errno))")
+                throw LocalClusterError("Expected to make '\(partial)', but got: \(SystemInfo.description(of: errno))")
             }
         }
     }
@@ -153,7 +154,7 @@ package struct LocalCluster: Sendable {
         let isWritten = descriptor >= 0 && writeBytes(descriptor, bytes) == bytes.count
         if descriptor >= 0 { close(descriptor) }
         guard isWritten, rename(temporary, path) == 0 else {
-            throw LocalClusterError("Expected to write '\(path)', but got: \(SystemText.description(of: errno))")
+            throw LocalClusterError("Expected to write '\(path)', but got: \(SystemInfo.description(of: errno))")
         }
     }
 }

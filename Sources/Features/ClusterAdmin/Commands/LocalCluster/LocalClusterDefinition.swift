@@ -1,3 +1,4 @@
+import CommandLineClient
 import JSON
 
 /// Why a cluster cannot be run on this machine, and what to do.

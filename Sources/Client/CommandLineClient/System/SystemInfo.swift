@@ -7,11 +7,11 @@
 #endif
 
 /// Facts and texts from the operating system, without Foundation.
-enum SystemText {
+package enum SystemInfo {
     static let connectionRefused = ECONNREFUSED
 
     /// The system's sentence for an error number, beginning with a small letter: "connection refused".
-    static func description(of errorNumber: Int32) -> String {
+    package static func description(of errorNumber: Int32) -> String {
         var buffer = [CChar](repeating: 0, count: 256)
         guard strerror_r(errorNumber, &buffer, buffer.count) == 0 else { return "error \(errorNumber)" }
         let text = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
@@ -21,18 +21,18 @@ enum SystemText {
     }
 
     /// A variable of the environment; nil when it is absent or empty.
-    static func environment(_ name: String) -> String? {
+    package static func environment(_ name: String) -> String? {
         guard let pointer = getenv(name) else { return nil }
         let value = String(cString: pointer)
         return value.isEmpty ? nil : value
     }
 
     /// The machine's name, for the default name of a worker.
-    static func hostName() -> String {
+    package static func hostName() -> String {
         var buffer = [CChar](repeating: 0, count: 256)
         guard gethostname(&buffer, buffer.count - 1) == 0 else { return "unknown" }
         return String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 
-    static func processIdentifier() -> Int32 { getpid() }
+    package static func processIdentifier() -> Int32 { getpid() }
 }

@@ -1,0 +1,7 @@
+package import CommandLineClient
+
+package var alarmCommands: Subcommands {
+    [
+        .cluster: [TopCommand.self, AlarmsCommand.self],
+    ]
+}

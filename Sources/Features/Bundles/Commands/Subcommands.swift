@@ -1,0 +1,7 @@
+package import CommandLineClient
+
+package var bundleCommands: Subcommands {
+    [
+        .jobs: [BundleCommand.self],
+    ]
+}

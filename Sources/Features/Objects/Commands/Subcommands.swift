@@ -1,0 +1,7 @@
+package import CommandLineClient
+
+package var objectCommands: Subcommands {
+    [
+        .data: [ObjectsCommand.self],
+    ]
+}

@@ -1,0 +1,7 @@
+package import CommandLineClient
+
+package var scheduleCommands: Subcommands {
+    [
+        .jobs: [SchedulesCommand.self, CalendarsCommand.self],
+    ]
+}
