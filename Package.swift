@@ -156,6 +156,7 @@ let targets: [Target] = [
     .library("Base/Randomness", .hot),
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
     .library("Base/StorageFiles", .hot, uses: ["CFileIdentity"]),
+    .library("Base/Suggestions"),
     .library("Base/Waiting", .hot),
     .tests("Base/FEELTests", uses: ["FEEL", "Randomness"]),
     .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),
@@ -273,15 +274,16 @@ let targets: [Target] = [
     .library(
         "Client/CommandLineClient",
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterCertificates", "Compression", "FEEL", "JSON",
-            "ProcessKit", argumentParser, httpClient, nioCore, nioHTTP1, nioPosix, nioSSL, subprocess, systemPackage,
+            "BPMNModel", "ClusterCertificates", "JSON", "ProcessKit", "Suggestions", argumentParser, httpClient,
+            nioCore, nioHTTP1, nioPosix, nioSSL,
         ]
     ),
     .tests(
         "Client/CommandLineClientTests",
         uses: [
-            "ClusterCertificates", "CommandLineClient", "JSON", "ProcessKit", argumentParser, nioCore, nioHTTP1,
-            nioPosix,
+            "AlarmsCommands", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "FeatureKit",
+            "InstalledFeatures", "JSON", "ObjectsCommands", "ProcessesCommands", "ProcessKit", argumentParser, nioCore,
+            nioHTTP1, nioPosix,
         ]
     ),
 
@@ -295,6 +297,10 @@ let targets: [Target] = [
         ]
     ),
     .clang("Runner/CJobs"),
+    .library(
+        "Runner/Runner",
+        uses: ["BuiltInJobs", "CommandLineClient", "FEEL", "JSON", "Node", "ProcessKit", argumentParser, nioSSL]
+    ),
     .tests(
         "Runner/BuiltInJobsTests",
         uses: ["BuiltInJobs", "Compression", "JSON", "ProcessKit"],
@@ -307,13 +313,19 @@ let targets: [Target] = [
         "Features/Alarms",
         named: "AlarmsFeature",
         uses: [
-            "Alarms", "CAlarmsConsole", "Console", "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers", "JSON",
-            "StateMachine", nioHTTP1,
+            "Alarms", "AlarmsCommands", "CAlarmsConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway",
+            "Health", "HTTPAPI", "Identifiers", "JSON", "StateMachine", nioHTTP1,
         ]
     ),
     .library(
         "Features/Alarms/Channels",
         uses: ["Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON", subprocess, systemPackage]
+    ),
+    .library(
+        "Features/Alarms/Commands",
+        named: "AlarmsCommands",
+        .cold,
+        uses: ["CommandLineClient", "JSON", argumentParser]
     ),
     .clang("Features/Alarms/Console", named: "CAlarmsConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
     .library("Features/Alarms/Health", uses: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"]),
@@ -324,24 +336,49 @@ let targets: [Target] = [
         uses: ["FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "StateMachine", nioHTTP1]
     ),
     .library(
+        "Features/Backup/Commands",
+        named: "BackupCommands",
+        .cold,
+        uses: ["CommandLineClient", "JSON", "ProcessKit", argumentParser]
+    ),
+    .library(
         "Features/Bundles",
         named: "BundlesFeature",
         uses: [
-            "Authentication", "BPMNModel", "BPMNParsing", "Bundles", "FeatureKit", "Gateway", "HTTPAPI",
-            "ProcessEngine", nioHTTP1,
+            "Authentication", "BPMNModel", "BPMNParsing", "Bundles", "BundlesCommands", "CommandLineClient",
+            "FeatureKit", "Gateway", "HTTPAPI", "ProcessEngine", nioHTTP1,
         ]
     ),
-    .library("Features/Bundles/Model", named: "Bundles", uses: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", yams]),
+    .library(
+        "Features/Bundles/Commands",
+        named: "BundlesCommands",
+        .cold,
+        uses: ["BPMNModel", "BPMNParsing", "Bundles", "CommandLineClient", "JSON", "ProcessesCommands", argumentParser]
+    ),
+    .library(
+        "Features/Bundles/Model",
+        named: "Bundles",
+        uses: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", "Suggestions", yams]
+    ),
     .library(
         "Features/ClusterAdmin",
         named: "ClusterAdminFeature",
         uses: [
-            "CClusterAdminConsole", "ClusterState", "Comparison", "Console", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "JSON", "Outcomes", "ProcessEngine", "StateMachine", nioHTTP1,
+            "CClusterAdminConsole", "ClusterAdminCommands", "ClusterState", "CommandLineClient", "Comparison",
+            "Console", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Outcomes", "ProcessEngine",
+            "StateMachine", nioHTTP1,
+        ]
+    ),
+    .library(
+        "Features/ClusterAdmin/Commands",
+        named: "ClusterAdminCommands",
+        .cold,
+        uses: [
+            "ClusterCertificates", "CommandLineClient", "JSON", "ProcessKit", argumentParser, subprocess, systemPackage,
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
-    .library("Features/FeatureKit", uses: ["Console", "HTTPAPI", "StateMachine"]),
+    .library("Features/FeatureKit", uses: ["CommandLineClient", "Console", "HTTPAPI", "StateMachine"]),
     .library(
         "Features/Fleet",
         named: "FleetFeature",
@@ -355,9 +392,16 @@ let targets: [Target] = [
         "Features/Identity",
         named: "IdentityFeature",
         uses: [
-            "Authentication", "CIdentityConsole", "Console", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers",
-            "Identity", "JSON", "Objects", "Outcomes", "Runners", "StateMachine", logging, nioHTTP1,
+            "Authentication", "CIdentityConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI",
+            "Identifiers", "Identity", "IdentityCommands", "JSON", "Objects", "Outcomes", "Runners", "StateMachine",
+            logging, nioHTTP1,
         ]
+    ),
+    .library(
+        "Features/Identity/Commands",
+        named: "IdentityCommands",
+        .cold,
+        uses: ["CommandLineClient", "JSON", argumentParser]
     ),
     .clang("Features/Identity/Console", named: "CIdentityConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
     .library(
@@ -369,9 +413,15 @@ let targets: [Target] = [
         "Features/Objects",
         named: "ObjectsFeature",
         uses: [
-            "Authentication", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JSON", "Objects",
-            "StateMachine", nioCore, nioHTTP1,
+            "Authentication", "CommandLineClient", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JSON",
+            "Objects", "ObjectsCommands", "StateMachine", nioCore, nioHTTP1,
         ]
+    ),
+    .library(
+        "Features/Objects/Commands",
+        named: "ObjectsCommands",
+        .cold,
+        uses: ["CommandLineClient", "JSON", "ProcessKit", argumentParser]
     ),
     .library(
         "Features/Objects/Model",
@@ -382,11 +432,20 @@ let targets: [Target] = [
         "Features/Processes",
         named: "ProcessesFeature",
         uses: [
-            "BundlesFeature", "Console", "CProcessesConsole", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON",
-            "Outcomes", "ProcessEngine", "StateMachine", nioHTTP1,
+            "BundlesFeature", "CommandLineClient", "Console", "CProcessesConsole", "FeatureKit", "Gateway", "HTTPAPI",
+            "Identifiers", "JSON", "Outcomes", "ProcessEngine", "ProcessesCommands", "StateMachine", nioHTTP1,
         ]
     ),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "CExpat", "FEEL"]),
+    .library(
+        "Features/Processes/Commands",
+        named: "ProcessesCommands",
+        .cold,
+        uses: [
+            "BPMNModel", "BPMNParsing", "Bundles", "CommandLineClient", "JSON", argumentParser, subprocess,
+            systemPackage,
+        ]
+    ),
     .clang("Features/Processes/Console", named: "CProcessesConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
     .library(
         "Features/Processes/Model",
@@ -398,9 +457,16 @@ let targets: [Target] = [
         "Features/Runners",
         named: "RunnersFeature",
         uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers",
-            "JSON", "Outcomes", "ProcessEngine", "Runners", "StateMachine", nioHTTP1,
+            "Alarms", "AlarmsFeature", "Authentication", "CommandLineClient", "FeatureKit", "Gateway", "Health",
+            "HTTPAPI", "Identifiers", "JSON", "Outcomes", "ProcessEngine", "Runners", "RunnersCommands", "StateMachine",
+            nioHTTP1,
         ]
+    ),
+    .library(
+        "Features/Runners/Commands",
+        named: "RunnersCommands",
+        .cold,
+        uses: ["BuiltInJobs", "CommandLineClient", "Compression", "JSON", "ProcessKit", "Runner", argumentParser]
     ),
     .library(
         "Features/Runners/Model",
@@ -410,7 +476,16 @@ let targets: [Target] = [
     .library(
         "Features/Schedules",
         named: "SchedulesFeature",
-        uses: ["Authentication", "FeatureKit", "HTTPAPI", "Identifiers", "JSON", "Schedules", "StateMachine", nioHTTP1]
+        uses: [
+            "Authentication", "CommandLineClient", "FeatureKit", "HTTPAPI", "Identifiers", "JSON", "Schedules",
+            "SchedulesCommands", "StateMachine", nioHTTP1,
+        ]
+    ),
+    .library(
+        "Features/Schedules/Commands",
+        named: "SchedulesCommands",
+        .cold,
+        uses: ["Bundles", "CommandLineClient", "JSON", "ProcessKit", argumentParser]
     ),
     .library(
         "Features/Schedules/DropFolders",
@@ -478,9 +553,10 @@ let targets: [Target] = [
     .program(
         "Tools/thalweg",
         uses: [
-            "Authentication", "ClusterCertificates", "CommandLineClient", "Drills", "DropFolders", "FeatureKit",
-            "Fleet", "Gateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "Node", "RunnersFeature",
-            argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+            "Authentication", "BackupCommands", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
+            "Drills", "DropFolders", "FeatureKit", "Fleet", "Gateway", "HTTPAPI", "IdentityFeature",
+            "InstalledFeatures", "Node", "Runner", "RunnersFeature", argumentParser, lifecycle, logging, nioCore,
+            nioPosix, unixSignals,
         ]
     ),
     .program(

@@ -1,4 +1,4 @@
-package import ArgumentParser
+import ArgumentParser
 import Synchronization
 
 /// `--watch`, for the commands that show something.

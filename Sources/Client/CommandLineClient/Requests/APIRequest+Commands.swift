@@ -117,7 +117,8 @@ extension APIRequest {
         )
     }
 
-    package static func setVariables(elementInstanceKey key: String, variables: JSONValue, isLocal: Bool) -> APIRequest {
+    package static func setVariables(elementInstanceKey key: String, variables: JSONValue, isLocal: Bool) -> APIRequest
+    {
         var body = JSONFields()
         body["variables"] = variables
         body["local"] = .bool(isLocal)
@@ -158,7 +159,7 @@ extension APIRequest {
     }
 
     /// Lets the activation end so long from now, if it is still the job's last.
-    static func setTimeout(_ timeout: Duration, of job: ActivatedJob) -> APIRequest {
+    package static func setTimeout(_ timeout: Duration, of job: ActivatedJob) -> APIRequest {
         var body = JSONFields(texts: ["jobLeaseToken": job.leaseToken])
         body["changeset"] = JSONValue(members: ["timeout": .integer(timeout.wholeMilliseconds)])
         return APIRequest(.patch, "jobs", job.key, body: body, about: "job \(job.key)")

@@ -47,7 +47,17 @@ package struct APIRequest: Equatable, Sendable {
     /// What the user wanted, as the object of a sentence: "process instance 42".
     package let subject: String
 
-    package init(method: Method, root: String = standardRoot, path: String, body: Body = .none, idempotencyKey: String? = nil, timeout: Duration = .seconds(30), isForAllTenants: Bool = false, filtersByTenant: Bool = false, subject: String) {
+    package init(
+        method: Method,
+        root: String = standardRoot,
+        path: String,
+        body: Body = .none,
+        idempotencyKey: String? = nil,
+        timeout: Duration = .seconds(30),
+        isForAllTenants: Bool = false,
+        filtersByTenant: Bool = false,
+        subject: String
+    ) {
         self.method = method
         self.root = root
         self.path = path
@@ -67,7 +77,13 @@ package struct APIRequest: Equatable, Sendable {
 
 extension APIRequest {
     /// A request to the path with these segments, each percent-encoded.
-    package init(_ method: Method, _ segments: String..., root: String = standardRoot, body: JSONFields? = nil, about: String) {
+    package init(
+        _ method: Method,
+        _ segments: String...,
+        root: String = standardRoot,
+        body: JSONFields? = nil,
+        about: String
+    ) {
         let path = segments.map { "/" + $0.percentEncoded }.joined()
         self.init(method: method, root: root, path: path, body: body.map { .json($0.value) } ?? .none, subject: about)
     }

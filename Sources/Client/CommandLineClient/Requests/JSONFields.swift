@@ -29,6 +29,7 @@ extension JSONValue {
     }
 
     /// A member's string, or the empty one.
+    @_disfavoredOverload  // ProcessKit has the same method, and some files import both.
     package func text(_ name: String) -> String { self.member(name)?.stringValue ?? "" }
 
     /// A member's whole number as text, or the empty one.

@@ -22,7 +22,14 @@ package struct SearchRequest: Equatable, Sendable {
     /// The most that a list asks for at once; less where items are large.
     package var itemsAtOnce = SearchRequest.pageLimit
 
-    package init(collection: String, subject: String, sortField: String? = nil, isDescending: Bool = false, root: String = APIRequest.standardRoot, filtersByTenant: Bool = false) {
+    package init(
+        collection: String,
+        subject: String,
+        sortField: String? = nil,
+        isDescending: Bool = false,
+        root: String = APIRequest.standardRoot,
+        filtersByTenant: Bool = false
+    ) {
         self.collection = collection
         self.subject = subject
         self.sortField = sortField
@@ -89,7 +96,8 @@ package struct SearchPage: Equatable, Sendable {
 
 /// The searches the client offers.
 extension SearchRequest {
-    package static func processInstances(processID: String?, state: String?, hasIncident: Bool? = nil) -> SearchRequest {
+    package static func processInstances(processID: String?, state: String?, hasIncident: Bool? = nil) -> SearchRequest
+    {
         var search = SearchRequest(collection: "/process-instances", subject: "process instances")
         search.filter["processDefinitionId"] = processID.map { .string($0) }
         search.filter["state"] = state.map { .string($0.uppercased()) }
@@ -99,7 +107,9 @@ extension SearchRequest {
         return search
     }
 
-    package static func incidents(processID: String?, processInstanceKey: String? = nil, state: String?) -> SearchRequest {
+    package static func incidents(processID: String?, processInstanceKey: String? = nil, state: String?)
+        -> SearchRequest
+    {
         var search = SearchRequest(collection: "/incidents", subject: "incidents")
         search.filter["processDefinitionId"] = processID.map { .string($0) }
         search.filter["processInstanceKey"] = processInstanceKey.map { .string($0) }
@@ -119,7 +129,8 @@ extension SearchRequest {
         return search
     }
 
-    package static func userTasks(assignee: String?, state: String?, processInstanceKey: String? = nil) -> SearchRequest {
+    package static func userTasks(assignee: String?, state: String?, processInstanceKey: String? = nil) -> SearchRequest
+    {
         var search = SearchRequest(collection: "/user-tasks", subject: "user tasks")
         search.filter["assignee"] = assignee.map { .string($0) }
         search.filter["state"] = state.map { .string($0.uppercased()) }

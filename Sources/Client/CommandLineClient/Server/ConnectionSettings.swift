@@ -12,7 +12,15 @@ package struct ConnectionSettings: Equatable, Sendable {
     /// The tenant that requests are made in; nil leaves it to the server.
     var tenant: String?
 
-    package init(address: ServerAddress, credentials: Credentials, authorityFile: String?, otherAddresses: [ServerAddress] = [], certificateFile: String? = nil, keyFile: String? = nil, tenant: String? = nil) {
+    package init(
+        address: ServerAddress,
+        credentials: Credentials,
+        authorityFile: String?,
+        otherAddresses: [ServerAddress] = [],
+        certificateFile: String? = nil,
+        keyFile: String? = nil,
+        tenant: String? = nil
+    ) {
         self.address = address
         self.credentials = credentials
         self.authorityFile = authorityFile

@@ -57,7 +57,9 @@ package struct ServerConnection: Sendable {
     /// Sends the request, again while the server answers 503 (at most ``RetryDelay/requestAttemptLimit`` times, begun
     /// within ``RetryDelay/requestTimeLimit``), and returns the answer's JSON (null when it has no body).
     @discardableResult
-    package func send(_ request: APIRequest) async throws -> JSONValue { try await self.response(to: request).document() }
+    package func send(_ request: APIRequest) async throws -> JSONValue {
+        try await self.response(to: request).document()
+    }
 
     /// The same for an answer of any kind.
     package func response(to request: APIRequest) async throws -> ServerResponse {

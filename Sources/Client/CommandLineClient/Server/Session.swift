@@ -46,7 +46,9 @@ package struct Session: Sendable {
 
 extension Session {
     /// A request below `/thalweg/v1` that names its tenant in the query.
-    package func request(_ method: APIRequest.Method, path: String, _ body: JSONValue?, about subject: String) -> APIRequest {
+    package func request(_ method: APIRequest.Method, path: String, _ body: JSONValue?, about subject: String)
+        -> APIRequest
+    {
         let query = self.connection.tenant.map { "?tenantId=" + $0.percentEncoded } ?? ""
         var request = APIRequest(method: method, root: APIRequest.ownRoot, path: path + query, subject: subject)
         if let body { request.body = .json(body) }
@@ -63,7 +65,8 @@ extension Session {
     }
 
     /// Says that a command without an answer of its own was carried out.
-    package func confirm(_ keyName: String, _ key: KeyArgument, _ result: String, _ text: String) throws(ClientFailure) {
+    package func confirm(_ keyName: String, _ key: KeyArgument, _ result: String, _ text: String) throws(ClientFailure)
+    {
         var fields = JSONFields()
         fields[keyName] = .string(key.text)
         fields["result"] = .string(result)

@@ -1,12 +1,14 @@
 /// Cuts a stream of bytes into lines, so that lines of several processes do not mix.
-struct LineSplitter {
+package struct LineSplitter {
     /// A longer line is cut.
     static let lineBytesLimit = 16_384
 
     private var rest: [UInt8] = []
 
+    package init() {}
+
     /// The lines that are complete with these bytes.
-    mutating func lines(adding bytes: some Sequence<UInt8>) -> [String] {
+    package mutating func lines(adding bytes: some Sequence<UInt8>) -> [String] {
         var lines: [String] = []
         for byte in bytes {
             if byte == UInt8(ascii: "\n") {
@@ -20,7 +22,7 @@ struct LineSplitter {
     }
 
     /// What has come without a line feed; nil if nothing has.
-    mutating func end() -> String? { rest.isEmpty ? nil : take() }
+    package mutating func end() -> String? { rest.isEmpty ? nil : take() }
 
     private mutating func take() -> String {
         defer { rest.removeAll(keepingCapacity: true) }

@@ -19,7 +19,15 @@ package struct JobQuery: Equatable, Sendable {
     /// Whether jobs of all tenants of the worker are wanted.
     var isForOwnTenants = false
 
-    package init(type: String, worker: String, commandTimeout: Duration, fetchedVariables: [String], isLeased: Bool, lease: Duration? = nil, isForOwnTenants: Bool = false) {
+    package init(
+        type: String,
+        worker: String,
+        commandTimeout: Duration,
+        fetchedVariables: [String],
+        isLeased: Bool,
+        lease: Duration? = nil,
+        isForOwnTenants: Bool = false
+    ) {
         self.type = type
         self.worker = worker
         self.commandTimeout = commandTimeout

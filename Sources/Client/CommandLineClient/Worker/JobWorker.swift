@@ -25,7 +25,15 @@ package struct JobWorker: Sendable {
     /// Called with notes for the user.
     let onNote: @Sendable (WorkerState.Note) -> Void
 
-    package init(connection: ServerConnection, query: JobQuery, settings: WorkerState.Settings, work: any JobWork, now: @escaping @Sendable () -> Int64 = { 0 }, onReport: @escaping @Sendable (JobReport) throws -> Void, onNote: @escaping @Sendable (WorkerState.Note) -> Void) {
+    package init(
+        connection: ServerConnection,
+        query: JobQuery,
+        settings: WorkerState.Settings,
+        work: any JobWork,
+        now: @escaping @Sendable () -> Int64 = { 0 },
+        onReport: @escaping @Sendable (JobReport) throws -> Void,
+        onNote: @escaping @Sendable (WorkerState.Note) -> Void
+    ) {
         self.connection = connection
         self.query = query
         self.settings = settings
@@ -36,7 +44,8 @@ package struct JobWorker: Sendable {
     }
 
     /// Works until the state decides to end; returns what was done. `interrupts` yields once per signal.
-    package func run(interrupts: AsyncStream<Int32>) async throws -> (tally: WorkerState.Tally, failure: ClientFailure?) {
+    package func run(interrupts: AsyncStream<Int32>) async throws -> (tally: WorkerState.Tally, failure: ClientFailure?)
+    {
         let (inputs, feed) = AsyncStream.makeStream(of: WorkerState.Input.self)
         // Any other kind of group would hold on to every task that has ended.
         return try await withThrowingDiscardingTaskGroup { group in

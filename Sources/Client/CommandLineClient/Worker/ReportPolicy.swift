@@ -10,7 +10,8 @@ package enum ReportPolicy: Equatable, Sendable {
     case giveUp(String)
 
     /// Judges the answer to a report. After an uncertain attempt, "no such job" means that it had succeeded.
-    package static func next(after response: ServerResponse, to request: APIRequest, isUncertain: Bool) -> ReportPolicy {
+    package static func next(after response: ServerResponse, to request: APIRequest, isUncertain: Bool) -> ReportPolicy
+    {
         switch ResponseJudgement(response, to: request) {
         case .success: return .done
         case .retry: return .again(isUncertain: isUncertain)

@@ -2,6 +2,6 @@ package import CommandLineClient
 
 package var alarmCommands: Subcommands {
     [
-        .cluster: [TopCommand.self, AlarmsCommand.self],
+        .cluster: [TopCommand.self, AlarmsCommand.self]
     ]
 }

@@ -2,6 +2,6 @@ package import CommandLineClient
 
 package var objectCommands: Subcommands {
     [
-        .data: [ObjectsCommand.self],
+        .data: [ObjectsCommand.self]
     ]
 }

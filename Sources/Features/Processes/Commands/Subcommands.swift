@@ -2,7 +2,12 @@ package import CommandLineClient
 
 package var processCommands: Subcommands {
     [
-        .processes: [DeployCommand.self, LintCommand.self, ProcessesCommand.self, DeleteCommand.self, StartCommand.self, InstancesCommand.self, InstanceCommand.self, CancelCommand.self, SuspendCommand.self, ResumeCommand.self, ModifyCommand.self, MigrateCommand.self, VariablesCommand.self, IncidentsCommand.self, ResolveCommand.self, TasksCommand.self, PublishCommand.self, SignalCommand.self],
+        .processes: [
+            DeployCommand.self, LintCommand.self, ProcessesCommand.self, DeleteCommand.self, StartCommand.self,
+            InstancesCommand.self, InstanceCommand.self, CancelCommand.self, SuspendCommand.self, ResumeCommand.self,
+            ModifyCommand.self, MigrateCommand.self, VariablesCommand.self, IncidentsCommand.self, ResolveCommand.self,
+            TasksCommand.self, PublishCommand.self, SignalCommand.self,
+        ],
         .jobs: [JobsCommand.self, WorkCommand.self],
     ]
 }

@@ -58,7 +58,13 @@ struct LogsCommand: AsyncParsableCommand {
     func run() async throws {
         try await self.common.perform { session in
             let root = APIRequest.ownRoot
-            var search = SearchRequest(collection: "/job-logs", subject: "logs", sortField: "logKey", root: root, filtersByTenant: true)
+            var search = SearchRequest(
+                collection: "/job-logs",
+                subject: "logs",
+                sortField: "logKey",
+                root: root,
+                filtersByTenant: true
+            )
             search.filter = JSONFields(texts: ["processDefinitionId": self.process, "elementId": self.element])
             search.filter["text"] = self.grep.map { text in
                 let escaped = text.map { "*?\\".contains($0) ? "\\\($0)" : "\($0)" }.joined()
@@ -135,7 +141,13 @@ struct LocksCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        let search = SearchRequest(collection: "/locks", subject: "locks", sortField: "name", root: APIRequest.ownRoot, filtersByTenant: true)
+        let search = SearchRequest(
+            collection: "/locks",
+            subject: "locks",
+            sortField: "name",
+            root: APIRequest.ownRoot,
+            filtersByTenant: true
+        )
         let format = ListFormat(
             none: "no locks are held",
             [

@@ -2,6 +2,6 @@ package import CommandLineClient
 
 package var scheduleCommands: Subcommands {
     [
-        .jobs: [SchedulesCommand.self, CalendarsCommand.self],
+        .jobs: [SchedulesCommand.self, CalendarsCommand.self]
     ]
 }
