@@ -7,10 +7,11 @@ from reference_support import constant, page, request, rows, server
 
 PAGE = "reference/limits.md"
 UNITS = {"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 0.001, "s": 1, "h": 3600}
-DEPLOYMENT = "Deployment: file names and contents together"
+DEPLOYMENT = "Deployment, after its bundles are compiled"
+BODY = "Request body, except for objects"
 CONSTANTS = {
-    "Request body, except for objects": "HTTPAPIConfiguration.jsonBodyBytes",
-    DEPLOYMENT: "CommandSize.deploymentBytes",
+    BODY: "RequestSize.byteLimit",
+    DEPLOYMENT: "RequestSize.byteLimit",
     "Files in a deployment": "DeploymentRoutes.resourceLimit",
     "Variables in a request": "CommandSize.variableLimit",
     "Size of those variables": "CommandSize.variableBytes",
@@ -58,9 +59,9 @@ def documented():
 
 
 def deploy(url, size):
-    name = "large.txt"
-    head = f'--edge\r\nContent-Disposition: form-data; name="resources"; filename="{name}"\r\n\r\n'
-    body = head + "x" * (size - len(name)) + "\r\n--edge--\r\n"
+    head = '--edge\r\nContent-Disposition: form-data; name="resources"; filename="large.txt"\r\n\r\n'
+    tail = "\r\n--edge--\r\n"
+    body = head + "x" * (size - len(head) - len(tail)) + tail
     return request(f"{url}/v2/deployments", body.encode(), "multipart/form-data; boundary=edge")[0]
 
 
@@ -71,9 +72,9 @@ class Limits(unittest.TestCase):
         self.assertEqual({label: value for label, value in documented().items() if label != PAGE_ROWS}, actual)
 
     def test_a_server_accepts_the_limit_and_no_more(self):
-        size, count = int(documented()[DEPLOYMENT]), int(documented()[PAGE_ROWS])
+        size, count = int(documented()[BODY]), int(documented()[PAGE_ROWS])
         with server() as url:
-            self.assertEqual([deploy(url, size), deploy(url, size + 1)], [200, 400])
+            self.assertEqual([deploy(url, size), deploy(url, size + 1)], [200, 413])
             for limit, status in ((count, 200), (count + 1, 400)):
                 body = b'{"page": {"limit": %d}}' % limit
                 self.assertEqual(request(f"{url}/v2/process-instances/search", body)[0], status)
