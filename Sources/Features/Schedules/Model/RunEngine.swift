@@ -75,7 +75,7 @@ extension Scheduler {
         in transaction: Transaction,
         _ message: () -> PublishedMessage
     ) throws {
-        for row in try transaction.state.schedules(waitingFor: .message(name: name), tenantID: tenantID) {
+        for row in try transaction.state.schedules(waitingFor: MessageTrigger.source(named: name), tenantID: tenantID) {
             let schedule = LiveSchedule(row, in: transaction)
             try schedule.receive(message())
             try schedule.save()

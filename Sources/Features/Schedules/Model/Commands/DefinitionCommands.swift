@@ -40,15 +40,7 @@ package struct SaveSchedule: ScheduleCommand {
             try access.require(.updateInstance, on: processID)
             if wanted.limits.cancelsOthers { try access.require(.cancelInstance, on: processID) }
         }
-        switch wanted.trigger {
-        case .after(let name, _):
-            try access.require(.readInstance, on: state.existingSchedule(name, tenantID: tenantID).processID)
-        // Whoever may deploy can have a message start a process anyway, and so read it.
-        case .message(let name) where !access.allows(.deploy):
-            try access.require(Permission("MESSAGE", "READ"), on: name)
-        case .object(let trigger): try access.require(Permission("DOCUMENT", "READ"), on: trigger.collection)
-        default: break
-        }
+        try wanted.trigger?.authorize(access, tenantID: tenantID, in: state)
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
@@ -66,12 +58,10 @@ package struct SaveSchedule: ScheduleCommand {
         (row.definition, row.summary, row.limits) = (text, wanted.summary, wanted.limits)
         (row.calendar, row.changedAt) = (wanted.timing?.calendar, transaction.now)
         if let trigger = wanted.trigger { try check(trigger, in: transaction.state) }
-        if case .message(let name)? = wanted.trigger {
-            try transaction.runtime(Scheduler.self).engine
-                .watchMessages(named: name, tenantID: tenantID, in: transaction)
-        }
+        try wanted.trigger?.install(tenantID: tenantID, in: transaction)
         row.source = wanted.trigger?.source
-        row.secret = wanted.trigger != .webhook ? [] : secret.isEmpty ? row.secret : secret
+        let hasSecret = wanted.trigger.map { type(of: $0).hasSecret } ?? false
+        row.secret = !hasSecret ? [] : secret.isEmpty ? row.secret : secret
         if hasOtherTimes {
             // What was due by the old times is not lost, and the new ones begin now: or, where they mend a broken
             // schedule, when it broke.
@@ -84,26 +74,13 @@ package struct SaveSchedule: ScheduleCommand {
         return .content(ScheduleAnswer(key: row.key, outcome: earlier == nil ? .created : .changed))
     }
 
-    private func check(_ trigger: Trigger, in state: any GroupState) throws {
-        switch trigger {
-        case .webhook, .file: return
-        case .message, .object: break
-        case .after(let first, _):
-            // Each schedule follows one other at most, so a circle is found by going back.
-            var (name, steps) = (first, 0)
-            while name != target.name, steps < 100 {
-                let earlier = try ScheduleDefinition(state.existingSchedule(name, tenantID: tenantID).definition)
-                guard case .after(let next, _)? = earlier.trigger else { break }
-                (name, steps) = (next, steps + 1)
-            }
-            guard name != target.name, steps < 100 else {
-                throw Rejection.invalid("Expected a chain of at most 100 schedules that does not come back to this one")
-            }
-        }
-        let others = try state.schedules(waitingFor: trigger, tenantID: tenantID).filter { $0.name != target.name }
-        guard others.count < Trigger.fanOut else {
+    private func check(_ trigger: any Trigger, in state: any GroupState) throws {
+        try trigger.check(schedule: target.name, tenantID: tenantID, in: state)
+        guard type(of: trigger).fansOut else { return }
+        let others = try state.schedules(waitingFor: trigger.source, tenantID: tenantID).filter { $0.name != target.name }
+        guard others.count < Triggers.fanOut else {
             throw Rejection.invalid(
-                "Expected at most \(Trigger.fanOut) schedules with '\(trigger.source)', but got more"
+                "Expected at most \(Triggers.fanOut) schedules with '\(trigger.source)', but got more"
             )
         }
     }
@@ -154,7 +131,7 @@ package struct DeleteSchedule: ScheduleCommand {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let key = try schedule(in: transaction).row.key
-        let following = Trigger.after(schedule: target.name, outcomes: [])
+        let following = AfterTrigger.source(following: target.name)
         if let next = try transaction.state.schedules(waitingFor: following, tenantID: tenantID).first {
             throw Rejection(
                 .invalidState,

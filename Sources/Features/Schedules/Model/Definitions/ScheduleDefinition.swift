@@ -9,7 +9,7 @@ struct ScheduleDefinition {
     static let runVariable = "schedule"
 
     private static let timeOptions = Timing.options + Misfire.options + ["jitter"]
-    private static let causes = Timing.rules + Trigger.kinds
+    private static let causes = Timing.rules + Triggers.all.map { $0.kind }
     private static let properties =
         ["description", "processDefinitionId", "processDefinitionVersion", "variables"] + causes + timeOptions
         + RunLimits.options + ["rememberFor"]
@@ -19,7 +19,7 @@ struct ScheduleDefinition {
     let version: Int32?
     let variables: JSONObject
     let timing: Timing?
-    let trigger: Trigger?
+    let trigger: (any Trigger)?
     /// For how many seconds an event that comes again is known as the same.
     let memory: Int64
     let misfire: Misfire
@@ -40,9 +40,9 @@ struct ScheduleDefinition {
         try Self.check(variables)
         self.variables = variables
         timing = try Timing(given)
-        trigger = try Trigger(cause, given)
+        trigger = try Triggers.read(cause, in: given)
         try given.refuse(Self.timeOptions, unless: timing != nil, needing: "'cron', 'every' or 'at'")
-        let mayRepeat = trigger != nil && cause != "after"
+        let mayRepeat = trigger.map { type(of: $0).detectsDuplicates } ?? false
         try given.refuse(["rememberFor"], unless: mayRepeat, needing: "'webhook', 'message' or 'file'")
         memory = try given.seconds("rememberFor", atMost: DeliveryRecord.longestMemory) ?? 7 * Zone.day
         misfire = try Misfire(given)

@@ -142,9 +142,9 @@ extension RecordStore {
         )
     }
 
-    func schedules(waitingFor trigger: Trigger, tenantID: String) throws -> [ScheduleRecord] {
-        let values: [IndexValue] = [.text(trigger.source), .text(tenantID)]
-        return try rows(ScheduleRecord.self).scan(ScheduleRecord.ofSource, values, limit: Trigger.fanOut)
+    func schedules(waitingFor source: String, tenantID: String) throws -> [ScheduleRecord] {
+        let values: [IndexValue] = [.text(source), .text(tenantID)]
+        return try rows(ScheduleRecord.self).scan(ScheduleRecord.ofSource, values, limit: Triggers.fanOut)
     }
 
     func schedules(following calendar: CalendarRecord, after key: Key?, limit: Int) throws -> [ScheduleRecord] {

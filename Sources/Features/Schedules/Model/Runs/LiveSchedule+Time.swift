@@ -42,7 +42,7 @@ extension LiveSchedule {
             return
         }
         guard let plan = found else {
-            if row.source == Trigger.webhook.source, row.secret.isEmpty {
+            if row.source == WebhookTrigger.kind, row.secret.isEmpty {
                 progress.reason = "it takes nothing until it has a secret: run 'thalweg schedules secret \(row.name)'"
             }
             return

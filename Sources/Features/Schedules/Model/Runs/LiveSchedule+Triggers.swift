@@ -15,7 +15,7 @@ extension LiveSchedule {
     func run(for id: String, cause: RunCause, details: [UInt8]) -> RunRecord {
         let isPlain = id.utf8.count <= 128 && id.utf8.allSatisfy { (33...126).contains($0) }
         var run = run(isPlain ? id : Digest.hexadecimal(Digest.of(Array(id.utf8))), cause: cause, at: now)
-        run.variables = Array("{\"\(Trigger.variable)\":".utf8) + details + [UInt8(ascii: "}")]
+        run.variables = Array("{\"\(Triggers.variable)\":".utf8) + details + [UInt8(ascii: "}")]
         return run
     }
 
@@ -58,10 +58,11 @@ extension LiveSchedule {
             try transaction.emit(DeliverySaved(delivery))
         }
         guard run.state != .skipped else { return }
-        for other in try state.schedules(waitingFor: .after(schedule: row.name, outcomes: []), tenantID: row.tenantID) {
+        let source = AfterTrigger.source(following: row.name)
+        for other in try state.schedules(waitingFor: source, tenantID: row.tenantID) {
             // This is part of the end of an instance, which nothing here may refuse.
-            guard case .after(_, let outcomes)? = (try? ScheduleDefinition(other.definition))?.trigger,
-                outcomes.contains(run.state)
+            guard let trigger = (try? ScheduleDefinition(other.definition))?.trigger as? AfterTrigger,
+                trigger.outcomes.contains(run.state)
             else { continue }
             let details = JSONValue(members: [
                 "schedule": .string(row.name), "runId": .string(run.runID), "state": .string(run.state.word),

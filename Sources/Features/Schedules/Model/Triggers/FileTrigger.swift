@@ -1,13 +1,18 @@
 import StateMachine
 
 /// Which files of its folder a schedule takes.
-package struct FileTrigger: Hashable, Sendable {
+package struct FileTrigger: Trigger, Hashable {
+    static let kind = "file"
+    static let properties = ["pattern", "stableFor"]
+    static let fansOut = false
     /// The field `source` of such schedules.
     package static let source = "file"
 
     /// As in a shell: `*`, `?` and `[…]`.
     package let pattern: String
     let stableSeconds: Int64
+
+    var source: String { Self.source }
 
     init(_ given: Properties) throws(Rejection) {
         pattern = try given.text("pattern", limit: 100) ?? "*"
@@ -16,7 +21,7 @@ package struct FileTrigger: Hashable, Sendable {
 
     /// Nil for the definition of another kind of schedule.
     package init?(definition: [UInt8]) {
-        guard case .file(let trigger)? = (try? ScheduleDefinition(definition))?.trigger else { return nil }
+        guard let trigger = (try? ScheduleDefinition(definition))?.trigger as? FileTrigger else { return nil }
         self = trigger
     }
 }

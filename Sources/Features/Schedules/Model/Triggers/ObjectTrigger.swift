@@ -2,14 +2,19 @@ import JSON
 package import StateMachine
 
 /// Which objects of a collection a schedule waits for.
-struct ObjectTrigger: Hashable {
+struct ObjectTrigger: Trigger {
+    static let kind = "object"
+    static let properties = ["collection", "prefix", "on"]
+
     private static let events = ["created", "changed"]
 
     let collection: String
     private var prefix = ""
     private var wanted = Self.events
 
-    fileprivate init(collection: String) { self.collection = collection }
+    fileprivate static func source(in collection: String) -> String { "object \(collection)" }
+
+    var source: String { Self.source(in: collection) }
 
     init(_ own: Properties) throws(Rejection) {
         guard let collection = try own.text("collection", limit: 64) else { throw own.mismatch("collection", "a name") }
@@ -17,6 +22,10 @@ struct ObjectTrigger: Hashable {
         prefix = try own.text("prefix", limit: 512) ?? ""
         wanted = try own.values("on", limit: 2, Self.events.quoted) { Self.events.contains($0) ? $0 : nil } ?? wanted
         guard !wanted.isEmpty else { throw own.mismatch("on", "at least one of \(Self.events.quoted)") }
+    }
+
+    func authorize(_ access: Access, tenantID: String, in state: any GroupState) throws {
+        try access.require(Permission("DOCUMENT", "READ"), on: collection)
     }
 
     fileprivate func matches(_ object: StoredObject) -> Bool {
@@ -51,9 +60,9 @@ package struct StoredObject {
 extension Scheduler {
     /// Queues a run for each schedule that waits for the object. A full queue does not hold up the writer.
     package static func objectStored(_ object: StoredObject, tenantID: String, in transaction: Transaction) throws {
-        let source = Trigger.object(ObjectTrigger(collection: object.collection))
+        let source = ObjectTrigger.source(in: object.collection)
         for row in try transaction.state.schedules(waitingFor: source, tenantID: tenantID) {
-            guard case .object(let trigger)? = (try? ScheduleDefinition(row.definition))?.trigger,
+            guard let trigger = (try? ScheduleDefinition(row.definition))?.trigger as? ObjectTrigger,
                 trigger.matches(object)
             else { continue }
             let schedule = LiveSchedule(row, in: transaction)

@@ -1,59 +1,60 @@
 import JSON
 import StateMachine
 
-/// What a schedule waits for that does not go by time.
-enum Trigger: Hashable {
-    case webhook
-    case after(schedule: String, outcomes: Set<RunState>)
-    case message(name: String)
-    case file(FileTrigger)
-    case object(ObjectTrigger)
+/// An event that a schedule waits for. A kind of trigger conforms to this, and has a line in `Triggers.all`.
+protocol Trigger: Sendable {
+    /// The property of a schedule's definition that selects this kind.
+    static var kind: String { get }
+    /// The properties of the object under `kind`.
+    static var properties: [String] { get }
+    /// Whether the same event can arrive twice, so that `rememberFor` applies. Default: true.
+    static var detectsDuplicates: Bool { get }
+    /// Whether one event starts all schedules with the same source, which `Triggers.fanOut` limits. Default: true.
+    static var fansOut: Bool { get }
+    /// Whether the schedule stores a secret. Default: false.
+    static var hasSecret: Bool { get }
 
-    static let kinds = ["webhook", "after", "message", "file", "object"]
-    /// The variable that tells an instance what has triggered it.
-    static let variable = "trigger"
-    /// Schedules that follow the same one, or wait for the same message: all get their run in one transaction.
-    static let fanOut = 16
+    init(_ own: Properties) throws(Rejection)
 
-    private static let outcomes: [String: RunState] = [
-        "completed": .completed, "canceled": .canceled, "failed": .failed,
+    /// The stored index value by which an arriving event finds its schedules.
+    var source: String { get }
+
+    /// Requires the permission to read what the events reveal.
+    func authorize(_ access: Access, tenantID: String, in state: any GroupState) throws
+    /// Rejects a definition that conflicts with the state.
+    func check(schedule name: String, tenantID: String, in state: any GroupState) throws
+    /// Subscribes to the events when the schedule is saved.
+    func install(tenantID: String, in transaction: Transaction) throws
+}
+
+extension Trigger {
+    static var detectsDuplicates: Bool { true }
+    static var fansOut: Bool { true }
+    static var hasSecret: Bool { false }
+
+    func authorize(_ access: Access, tenantID: String, in state: any GroupState) throws {}
+    func check(schedule name: String, tenantID: String, in state: any GroupState) throws {}
+    func install(tenantID: String, in transaction: Transaction) throws {}
+}
+
+enum Triggers {
+    /// The one list of the kinds of trigger.
+    static let all: [any Trigger.Type] = [
+        WebhookTrigger.self,
+        AfterTrigger.self,
+        MessageTrigger.self,
+        FileTrigger.self,
+        ObjectTrigger.self,
     ]
 
-    /// Nil for a kind that goes by time.
-    init?(_ kind: String, _ given: Properties) throws(Rejection) {
-        func part(_ allowed: String...) throws(Rejection) -> Properties {
-            try Properties(given[kind] ?? .null, allowed: allowed, path: kind + ".")
-        }
-        switch kind {
-        case "webhook":
-            // Whoever takes the request has taken the secret out: definitions are shown.
-            let own = try part("secret")
-            guard own["secret"] == nil else { throw .invalid("Expected a definition without its secret") }
-            self = .webhook
-        case "after":
-            let own = try part("schedule", "on")
-            guard let name = try own.name("schedule") else { throw own.mismatch("schedule", "a name") }
-            let outcomes = try own.values("on", limit: 3, Self.outcomes.keys.sorted().quoted) { Self.outcomes[$0] }
-            guard outcomes != [] else { throw own.mismatch("on", "at least one outcome") }
-            self = .after(schedule: name, outcomes: Set(outcomes ?? [.completed]))
-        case "message":
-            let own = try part("name")
-            guard let name = try own.text("name", limit: 256) else { throw own.mismatch("name", "a text") }
-            self = .message(name: name)
-        case "file": self = .file(try FileTrigger(part("pattern", "stableFor")))
-        case "object": self = .object(try ObjectTrigger(part("collection", "prefix", "on")))
-        default: return nil
-        }
-    }
+    /// The variable that tells an instance what has triggered it.
+    static let variable = "trigger"
+    /// The most schedules with one source: all of them get their run in one transaction.
+    static let fanOut = 16
 
-    /// By this its schedule is found when the event comes.
-    var source: String {
-        switch self {
-        case .webhook: "webhook"
-        case .after(let schedule, _): "after \(schedule)"
-        case .message(let name): "message \(name)"
-        case .file: FileTrigger.source
-        case .object(let trigger): "object \(trigger.collection)"
-        }
+    /// Nil for a kind of schedule that goes by time.
+    static func read(_ kind: String, in given: Properties) throws(Rejection) -> (any Trigger)? {
+        guard let type = all.first(where: { $0.kind == kind }) else { return nil }
+        return try type.init(Properties(given[kind] ?? .null, allowed: type.properties, path: kind + "."))
     }
 }
