@@ -1,36 +1,89 @@
+import BPMNModel
 package import JSON
+package import JobSchema
 
-/// An object of a job's arguments, read by name and type. Null counts as absent. Whatever is wrong is `INVALID`.
+/// A job's arguments, or an object among them, read by name. Null counts as absent, and an absent argument has its
+/// declared default. Whatever is wrong is `INVALID`.
 package struct JobArguments: Sendable {
     private let object: JSONObject
+    /// Empty for an object that may have any names.
+    private var declared: [JobArgument] = []
+    /// The type of all members, for such an object.
+    private var memberType: JobArgument.ValueType?
     /// How messages call it, like `with.paging`.
     private let path: String
 
-    /// - Parameter names: all that it may have, with spaces between them; nil for any.
-    package init(_ value: JSONValue, names: String?, path: String = "with") throws {
+    /// Validates names, types and required arguments, at any depth.
+    package init(_ value: JSONValue, declared all: [JobArgument], path: String = "with") throws {
+        try self.init(value, path: path)
+        declared = all
+        if all.contains(where: { !$0.actions.isEmpty }) {
+            let action = try word("action")
+            declared = all.filter { $0.actions.isEmpty || $0.actions.contains(action) }
+        }
+        try allowOnly(declared.map(\.name))
+        for group in declared.requirements where group.allSatisfy({ self[$0] == nil }) {
+            throw JobFailure.invalid(group.map { "'\(path).\($0)'" }.joined(separator: " or ") + " is required")
+        }
+        for argument in declared where self[argument.name] != nil { try validate(argument.name, as: argument.type) }
+    }
+
+    /// An object with any names.
+    package init(_ value: JSONValue, path: String) throws {
         guard let object = value.objectValue else {
-            throw JobFailure.invalid("Expected an object for '\(path)', but got \(value.kindName)")
+            throw JobFailure.invalid("'\(path)' must be an object, but is \(value.kindName)")
         }
         self.object = object
         self.path = path
-        guard let known = names?.split(separator: " ") else { return }
-        if let other = members.first(where: { !known.contains($0.key[...]) }) {
-            let list = known.joined(separator: ", ")
-            throw JobFailure.invalid("Expected only \(list) in '\(path)', but got \(quoted(other.key))")
+    }
+
+    package func allowOnly(_ names: [String]) throws {
+        guard let other = members.first(where: { !names.contains($0.key) }) else { return }
+        throw JobFailure.invalid(
+            "\(quoted(other.key)) is not allowed in '\(path)' here. Use only \(names.joined(separator: ", "))"
+        )
+    }
+
+    private func validate(_ name: String, as type: JobArgument.ValueType) throws {
+        switch type {
+        case .any: break
+        case .text, .expression, .script, .connection: _ = try text(name)
+        case .scalar: _ = try scalar(name)
+        case .boolean: _ = try flag(name)
+        case .integer: _ = try integer(name)
+        case .duration: _ = try duration(name)
+        case .words: _ = try word(name)
+        case .list(.text), .list(.scalar): _ = try texts(name)
+        case .list(.object): _ = try objects(name)
+        case .list: _ = try list(name)
+        case .object: _ = try object(name)
+        case .map(let inner):
+            guard let map = try object(name) else { return }
+            for member in map.members { try map.validate(member.key, as: inner) }
         }
     }
 
-    var members: [JSONObject.Member] { object.members.filter { !$0.value.isNull } }
+    private func argument(_ name: String) -> JobArgument? { declared.first { $0.name == name } }
 
+    private func type(of name: String) -> JobArgument.ValueType { argument(name)?.type ?? memberType ?? .any }
+
+    /// Whether an argument of the type `connection` is given.
+    package var namesConnection: Bool {
+        declared.contains { if case .connection = $0.type { self[$0.name] != nil } else { false } }
+    }
+
+    package var members: [JSONObject.Member] { object.members.filter { !$0.value.isNull } }
+
+    /// The value as it was given, without a default.
     package subscript(name: String) -> JSONValue? { object[name].flatMap { $0.isNull ? nil : $0 } }
 
     /// The failure for an argument that is not what it should be. It does not quote the value.
     package func mismatch(_ name: String, expected: String) -> JobFailure {
-        .invalid("Expected \(expected) for '\(path).\(name)', but got \(self[name]?.kindName ?? "none")")
+        .invalid("'\(path).\(name)' must be \(expected), but is \(self[name]?.kindName ?? "missing")")
     }
 
     private func read<Value>(_ name: String, _ expected: String, _ convert: (JSONValue) -> Value?) throws -> Value? {
-        guard let value = self[name] else { return nil }
+        guard let value = self[name] ?? argument(name)?.defaultValue else { return nil }
         guard let converted = convert(value) else { throw mismatch(name, expected: expected) }
         return converted
     }
@@ -48,48 +101,80 @@ package struct JobArguments: Sendable {
     /// A text, or a number or boolean as one.
     package func scalar(_ name: String) throws -> String? { try read(name, "a text or a number") { $0.scalarText } }
 
-    /// One of the words; the first one if it is absent.
-    package func word(_ name: String, of words: String...) throws -> String {
-        guard let word = try text(name) else { return words[0] }
-        guard words.contains(word) else {
-            let list = words.joined(separator: ", ")
-            throw JobFailure.invalid("Expected one of \(list) for '\(path).\(name)', but got \(quoted(word))")
+    /// One of the declared words.
+    package func word(_ name: String) throws -> String {
+        guard case .words(let words) = type(of: name) else { return try required(name) }
+        let word = try text(name)
+        guard let word, words.contains(word) || argument(name)?.internalWords.contains(word) == true else {
+            let (list, found) = (words.joined(separator: ", "), word.map { quoted($0) } ?? "missing")
+            throw JobFailure.invalid("'\(path).\(name)' must be one of \(list), but is \(found)")
         }
         return word
     }
 
-    package func integer(_ name: String, in bounds: ClosedRange<Int>) throws -> Int? {
-        try read(name, "a whole number from \(bounds.lowerBound) to \(bounds.upperBound)") { value in
+    /// Within the declared range.
+    package func integer(_ name: String) throws -> Int? {
+        let bounds = if case .integer(let range) = type(of: name) { range } else { Int.min...Int.max }
+        return try read(name, "a whole number from \(bounds.lowerBound) to \(bounds.upperBound)") { value in
             value.int64Value.map { Int($0) }.flatMap { bounds.contains($0) ? $0 : nil }
         }
     }
 
-    func flag(_ name: String) throws -> Bool? { try read(name, "true or false") { $0.boolValue } }
+    /// For an argument that is required or has a default.
+    package func requiredInteger(_ name: String) throws -> Int {
+        guard let number = try integer(name) else { throw mismatch(name, expected: "a whole number") }
+        return number
+    }
 
-    func list(_ name: String) throws -> [JSONValue]? { try read(name, "a list") { $0.arrayValue } }
+    /// False if it is absent and has no default.
+    package func flag(_ name: String) throws -> Bool { try read(name, "true or false") { $0.boolValue } ?? false }
+
+    package func duration(_ name: String) throws -> Duration? {
+        try read(name, "a duration like PT10M") { value in
+            let milliseconds = value.int64Value ?? value.stringValue.flatMap(DurationText.milliseconds)
+            return milliseconds.map { .milliseconds(min(max($0, 0), DurationText.longest)) }
+        }
+    }
+
+    package func list(_ name: String) throws -> [JSONValue]? { try read(name, "a list") { $0.arrayValue } }
 
     /// A list of scalars.
-    func texts(_ name: String) throws -> [String]? {
+    package func texts(_ name: String) throws -> [String]? {
         try read(name, "a list of texts") { value in
             let texts = value.arrayValue?.compactMap(\.scalarText)
             return texts?.count == value.arrayValue?.count ? texts : nil
         }
     }
 
-    package func object(_ name: String, names: String?) throws -> JobArguments? {
-        try self[name].map { try JobArguments($0, names: names, path: "\(path).\(name)") }
+    package func object(_ name: String) throws -> JobArguments? {
+        guard let value = self[name] else { return nil }
+        let (type, path) = (type(of: name), "\(path).\(name)")
+        if case .object(let members) = type { return try JobArguments(value, declared: members, path: path) }
+        var map = try JobArguments(value, path: path)
+        if case .map(let inner) = type { map.memberType = inner }
+        return map
+    }
+
+    /// A list of objects.
+    package func objects(_ name: String) throws -> [JobArguments]? {
+        try list(name)?.map { value in
+            guard case .list(.object(let members)) = type(of: name) else {
+                return try JobArguments(value, path: "\(path).\(name)")
+            }
+            return try JobArguments(value, declared: members, path: "\(path).\(name)")
+        }
     }
 
     /// An object of scalars.
-    func pairs(_ name: String) throws -> [(name: String, value: String)] {
-        guard let inner = try object(name, names: nil) else { return [] }
+    package func pairs(_ name: String) throws -> [(name: String, value: String)] {
+        guard let inner = try object(name) else { return [] }
         return try inner.members.map { ($0.key, try inner.scalar($0.key) ?? "") }
     }
 }
 
 extension JSONValue {
     /// A text as it is; a number or a boolean as JSON writes it. Nil for anything else.
-    var scalarText: String? {
+    package var scalarText: String? {
         switch self {
         case .string(let text): text
         case .number(let number): number.text
@@ -99,15 +184,15 @@ extension JSONValue {
     }
 
     /// A text as it is, anything else as JSON.
-    var contentBytes: [UInt8] { stringValue.map { Array($0.utf8) } ?? serialized() }
+    package var contentBytes: [UInt8] { stringValue.map { Array($0.utf8) } ?? serialized() }
 
-    static func count(_ number: Int) -> JSONValue { .int(Int64(number)) }
-    static func decoded(_ bytes: some Collection<UInt8>) -> JSONValue {
+    package static func count(_ number: Int) -> JSONValue { .int(Int64(number)) }
+    package static func decoded(_ bytes: some Collection<UInt8>) -> JSONValue {
         .string(String(decoding: bytes, as: UTF8.self))
     }
 
     /// The lines of a text, without their ends.
-    static func lines(_ bytes: [UInt8]) -> JSONValue {
+    package static func lines(_ bytes: [UInt8]) -> JSONValue {
         var lines = bytes.split(separator: 10, omittingEmptySubsequences: false)
         if lines.last?.isEmpty == true { lines.removeLast() }
         return .array(lines.map { .decoded($0.last == 13 ? $0.dropLast() : $0) })

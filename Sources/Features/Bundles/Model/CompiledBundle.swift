@@ -1,4 +1,5 @@
 package import BPMNParsing
+package import JobSchema
 
 /// A bundle as the BPMN model that is deployed for it. The same file always gives the same bytes. They contain the
 /// file, and they are all that is stored: no later compiler has a say in what was deployed (decision 150).
@@ -18,10 +19,12 @@ package struct CompiledBundle: Hashable, Sendable {
     /// BPMN with its diagram, in UTF-8.
     package var model: [UInt8]
 
-    /// - Parameter fileName: for findings only.
+    /// - Parameters:
+    ///   - fileName: for findings only.
+    ///   - jobs: the built-in jobs that steps may use.
     /// - Throws: everything that is wrong with the file; broken YAML ends at its first wrong place.
-    package static func compile(_ file: [UInt8], fileName: String) throws(BPMNError) -> CompiledBundle {
-        var compiler = Compiler(findings: Findings(fileName: fileName))
+    package static func compile(_ file: [UInt8], fileName: String, jobs: [JobDeclaration]) throws(BPMNError) -> CompiledBundle {
+        var compiler = Compiler(findings: Findings(fileName: fileName, vocabulary: Vocabulary(jobs: jobs)))
         let bundle = compiler.compile(file)
         if let error = compiler.findings.error { throw error }
         return bundle

@@ -4,9 +4,9 @@ import Synchronization
 
 /// A connection with its secrets, as the holder of a lease gets it.
 package struct Connection: Hashable, Sendable {
-    let type: String
-    let settings: [String: String]
-    let secrets: [String: String]
+    package let type: String
+    package let settings: [String: String]
+    package let secrets: [String: String]
 
     /// Reads the API's form.
     package init(_ value: JSONValue) {
@@ -32,12 +32,12 @@ package final class Attempt: Sendable {
     /// Milliseconds by a clock that cannot be set, and that goes on while the process is frozen or the machine sleeps.
     package static var now: Int64 { cjobs_now() }
 
-    let jobKey: String
+    package let jobKey: String
     /// Counts from 1.
-    let number: Int
+    package let number: Int
     package let idempotencyKey: String
     /// What a program is told about the job.
-    let environment: [(name: String, value: String)]
+    package let environment: [(name: String, value: String)]
     private let state: Mutex<State>
     private let log = Mutex(LogBuffer(start: Attempt.now))
     private let whole = Mutex(WholeLog())
@@ -72,7 +72,7 @@ package final class Attempt: Sendable {
     /// Asks the work to end soon.
     package func stop() { state.withLock { $0.isStopped = true } }
 
-    var isStopped: Bool { state.withLock { $0.isStopped } }
+    package var isStopped: Bool { state.withLock { $0.isStopped } }
 
     /// Work calls this before each effect, and between pieces.
     package func check() throws {
@@ -81,7 +81,7 @@ package final class Attempt: Sendable {
 
     // MARK: Secrets
 
-    var connection: Connection? { state.withLock { $0.connection } }
+    package var connection: Connection? { state.withLock { $0.connection } }
     package var secrets: SecretMask { state.withLock { $0.secrets } }
 
     /// Gives the work the connection that it names.
@@ -90,7 +90,7 @@ package final class Attempt: Sendable {
         for secret in connection.secrets.values { hide(secret) }
     }
 
-    func hide(_ secret: String) { state.withLock { $0.secrets.add(secret) } }
+    package func hide(_ secret: String) { state.withLock { $0.secrets.add(secret) } }
 
     // MARK: Log
 
@@ -101,7 +101,7 @@ package final class Attempt: Sendable {
     package func noteOnce(_ text: String) { if state.withLock({ !exchange(&$0.hasNoted, with: true) }) { note(text) } }
 
     /// - Parameter bytes: masked already.
-    func write(_ bytes: [UInt8], to stream: LogBuffer.Stream) {
+    package func write(_ bytes: [UInt8], to stream: LogBuffer.Stream) {
         let isFull = log.withLock {
             $0.append(bytes, to: stream)
             return $0.isFull
@@ -119,7 +119,7 @@ package final class Attempt: Sendable {
 
     package func forgetPiece() { whole.withLock { $0.forget() } }
 
-    func progress(_ text: String) {
+    package func progress(_ text: String) {
         let masked = secrets.masked(text)
         log.withLock { $0.setProgress(masked) }
     }

@@ -22,17 +22,17 @@ package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
     /// The job's arguments are wrong.
     package static func invalid(_ text: String) -> JobFailure { JobFailure("INVALID", text, isFinal: true) }
 
-    static func notAllowed(_ text: String) -> JobFailure { JobFailure("NOT_ALLOWED", text, isFinal: true) }
-    static func unsupported(_ text: String) -> JobFailure { JobFailure("NOT_SUPPORTED", text, isFinal: true) }
-    static func tooLarge(_ text: String) -> JobFailure { JobFailure("TOO_LARGE", text, isFinal: true) }
-    static func badContent(_ text: String) -> JobFailure { JobFailure("BAD_CONTENT", text, isFinal: true) }
+    package static func notAllowed(_ text: String) -> JobFailure { JobFailure("NOT_ALLOWED", text, isFinal: true) }
+    package static func unsupported(_ text: String) -> JobFailure { JobFailure("NOT_SUPPORTED", text, isFinal: true) }
+    package static func tooLarge(_ text: String) -> JobFailure { JobFailure("TOO_LARGE", text, isFinal: true) }
+    package static func badContent(_ text: String) -> JobFailure { JobFailure("BAD_CONTENT", text, isFinal: true) }
 
-    static let resultTooLarge = tooLarge("Expected a result of at most 2 MiB, but got more; put it into a file")
+    package static let resultTooLarge = tooLarge("Expected a result of at most 2 MiB, but got more; put it into a file")
     /// The attempt was told to stop. Whoever told it knows why.
-    static let stopped = JobFailure("STOPPED", "the attempt was stopped")
+    package static let stopped = JobFailure("STOPPED", "the attempt was stopped")
 
     /// What the system did not do to a file.
-    static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> JobFailure {
+    package static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> JobFailure {
         let text = "cannot \(verb) \(quoted(path)): "
         switch number {
         case ENOENT: return JobFailure("NOT_FOUND", text + "there is no such file or folder")
@@ -44,6 +44,6 @@ package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
 }
 
 /// A text from outside, short enough for a message.
-func quoted(_ text: some StringProtocol) -> String {
+package func quoted(_ text: some StringProtocol) -> String {
     "'\(text.prefix(200))\(text.dropFirst(200).isEmpty ? "" : "…")'"
 }

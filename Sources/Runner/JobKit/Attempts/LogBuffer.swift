@@ -111,7 +111,7 @@ package struct LogBuffer: Sendable {
 
 extension [UInt8] {
     /// By copying memory: gigabytes come this way, and `suffix` may take them one byte at a time.
-    mutating func append(_ bytes: ArraySlice<UInt8>, keepingLast limit: Int) {
+    package mutating func append(_ bytes: ArraySlice<UInt8>, keepingLast limit: Int) {
         append(contentsOf: bytes)
         if count > limit { self = Array(self[(count - limit)...]) }
     }

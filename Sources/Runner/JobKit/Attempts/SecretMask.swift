@@ -1,6 +1,6 @@
 import CJobs
 import Foundation
-import JSON
+package import JSON
 import ProcessKit
 
 /// Puts `***` where secrets stand. It guards against accidents: a job that wants to show a secret can disguise it.
@@ -25,7 +25,7 @@ package struct SecretMask: Sendable {
     }
 
     /// The next part of a stream, as far as it is known to be no beginning of a secret.
-    mutating func pass(_ chunk: [UInt8], isLast: Bool = false) -> [UInt8] {
+    package mutating func pass(_ chunk: [UInt8], isLast: Bool = false) -> [UInt8] {
         guard !secrets.isEmpty else { return chunk }
         let bytes = held + chunk
         let end = isLast ? bytes.count : secrets.map { Self.openStart(of: $0, in: bytes) }.min() ?? bytes.count
@@ -46,7 +46,7 @@ package struct SecretMask: Sendable {
         return String(decoding: mask.pass(Array(text.utf8), isLast: true), as: UTF8.self)
     }
 
-    func masked(_ value: JSONValue) -> JSONValue {
+    package func masked(_ value: JSONValue) -> JSONValue {
         guard !secrets.isEmpty else { return value }
         switch value {
         case .null, .bool: return value

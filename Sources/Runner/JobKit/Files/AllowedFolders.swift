@@ -1,16 +1,16 @@
-import Glibc
+package import Glibc
 
 /// An open file or folder, closed with its object.
-final class Descriptor: Sendable {
-    let number: Int32
+package final class Descriptor: Sendable {
+    package let number: Int32
 
     /// Takes what a call has just returned; throws if that has failed.
-    init(_ number: Int32, _ verb: String, _ path: String) throws {
+    package init(_ number: Int32, _ verb: String, _ path: String) throws {
         guard number >= 0 else { throw JobFailure.file(verb, path) }
         self.number = number
     }
 
-    convenience init(folder path: String) throws {
+    package convenience init(folder path: String) throws {
         try self.init(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), "open", path)
     }
 
@@ -19,18 +19,18 @@ final class Descriptor: Sendable {
 
 /// The folders that jobs may read and write. A path is walked from its folder one name at a time, with no link
 /// followed, so nothing that happens to the folder meanwhile leads out of it.
-struct AllowedFolders: Sendable {
+package struct AllowedFolders: Sendable {
     private let roots: [[String]]
 
-    init(_ paths: [String]) { roots = paths.map(Self.names) }
+    package init(_ paths: [String]) { roots = paths.map(Self.names) }
 
     /// By bytes: a slash with an accent behind it is another character, but the same separator.
-    static func names(in path: String) -> [String] {
+    package static func names(in path: String) -> [String] {
         path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
     }
 
     /// - Parameter isTarget: whether missing folders are made.
-    func locate(_ path: String, isTarget: Bool = false) throws -> FilePlace {
+    package func locate(_ path: String, isTarget: Bool = false) throws -> FilePlace {
         let given = Self.names(in: path)
         guard !path.isEmpty, !path.utf8.contains(0), !given.contains(".."), path.utf8.count < 4_096 else {
             throw JobFailure.notAllowed("Expected a path without '..', but got \(quoted(path))")
@@ -48,19 +48,23 @@ struct AllowedFolders: Sendable {
 }
 
 /// A name in an open folder. Nothing need be there.
-struct FilePlace: Sendable {
-    let folder: Descriptor
-    let name: String
+package struct FilePlace: Sendable {
+    package let folder: Descriptor
+    package let name: String
     /// For results and messages.
-    let path: String
+    package let path: String
 
     /// Nil if nothing is there.
-    var facts: stat? {
+    package var facts: stat? {
         var facts = stat()
         return fstatat(folder.number, name, &facts, AT_SYMLINK_NOFOLLOW) == 0 ? facts : nil
     }
 
-    func descend(_ names: [String], isTarget: Bool) throws -> FilePlace {
+    package init(folder: Descriptor, name: String, path: String) {
+        (self.folder, self.name, self.path) = (folder, name, path)
+    }
+
+    package func descend(_ names: [String], isTarget: Bool) throws -> FilePlace {
         try names.reduce(self) { place, name in
             if isTarget, mkdirat(place.folder.number, place.name, 0o777) == 0 { fsync(place.folder.number) }
             return place.child(name, in: try place.openFolder())
@@ -71,7 +75,7 @@ struct FilePlace: Sendable {
         FilePlace(folder: folder, name: name, path: (path == "/" ? "" : path) + "/" + name)
     }
 
-    func openFolder() throws -> Descriptor {
+    package func openFolder() throws -> Descriptor {
         if facts?.kind == S_IFLNK { throw JobFailure.file("open", path, ELOOP) }
         return try Descriptor(
             openat(folder.number, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),
@@ -81,7 +85,7 @@ struct FilePlace: Sendable {
     }
 
     /// What is in this folder, by name. A wanted name that is not UTF-8 is a failure, since no path could name it.
-    func children(limit: Int, where isWanted: (String) -> Bool = { _ in true }) throws -> [FilePlace] {
+    package func children(limit: Int, where isWanted: (String) -> Bool = { _ in true }) throws -> [FilePlace] {
         let own = try openFolder()
         guard let listing = fdopendir(fcntl(own.number, F_DUPFD_CLOEXEC, 0)) else {
             throw JobFailure.file("list", path)
@@ -111,5 +115,5 @@ struct FilePlace: Sendable {
 
 extension stat {
     /// `S_IFREG`, `S_IFDIR` and so on.
-    var kind: mode_t { st_mode & S_IFMT }
+    package var kind: mode_t { st_mode & S_IFMT }
 }

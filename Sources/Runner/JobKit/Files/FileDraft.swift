@@ -2,16 +2,16 @@ import CJobs
 import Glibc
 
 /// A file under a hidden name beside its target. It takes the target's place whole, or goes with its object.
-final class FileDraft: Sendable {
+package final class FileDraft: Sendable {
     /// How many earlier attempts are cleaned up after.
     private static let sweptAttempts = 16
 
-    let file: Descriptor
-    let target: FilePlace
+    package let file: Descriptor
+    package let target: FilePlace
     private let place: FilePlace
     private let attempt: Attempt
 
-    init(for target: FilePlace, _ attempt: Attempt) throws {
+    package init(for target: FilePlace, _ attempt: Attempt) throws {
         try attempt.check()
         func name(_ number: Int) -> String { ".thalweg-\(attempt.jobKey)-\(number).part" }
         // This also fences an earlier attempt that was only frozen: it has nothing left to rename.
@@ -31,7 +31,7 @@ final class FileDraft: Sendable {
         unlinkat(place.folder.number, place.name, 0)
     }
 
-    func write(_ bytes: [UInt8]) throws {
+    package func write(_ bytes: [UInt8]) throws {
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { Glibc.write(file.number, $0.baseAddress, $0.count) }
@@ -42,7 +42,7 @@ final class FileDraft: Sendable {
 
     /// - Returns: the size of the file.
     @discardableResult
-    func commit(overwrites: Bool) throws -> Int {
+    package func commit(overwrites: Bool) throws -> Int {
         // What replaces a private file stays private.
         if let old = target.facts, old.kind == S_IFREG { fchmod(file.number, old.st_mode & 0o777) }
         guard fsync(file.number) == 0 else { throw JobFailure.file("write", target.path) }
@@ -58,7 +58,7 @@ extension FilePlace {
     /// Durably. A target with the same content is no obstacle: an earlier attempt may have written it.
     ///
     /// - Returns: false if the target is on another file system.
-    func rename(to target: FilePlace, overwrites: Bool, _ attempt: Attempt) throws -> Bool {
+    package func rename(to target: FilePlace, overwrites: Bool, _ attempt: Attempt) throws -> Bool {
         try attempt.check()
         let rename = overwrites ? renameat : cjobs_rename_new
         if rename(folder.number, name, target.folder.number, target.name) != 0 {

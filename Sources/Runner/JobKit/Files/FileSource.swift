@@ -1,18 +1,18 @@
-import Glibc
+package import Glibc
 import Hashing
 
 /// A regular file that is read piece by piece.
-struct FileSource {
-    static let pieceBytes = 256 << 10
+package struct FileSource {
+    package static let pieceBytes = 256 << 10
 
-    let file: Descriptor
-    let path: String
+    package let file: Descriptor
+    package let path: String
     /// As they were when it was opened.
-    let facts: stat
+    package let facts: stat
 
-    var size: Int { facts.st_size }
+    package var size: Int { facts.st_size }
 
-    init(_ place: FilePlace) throws {
+    package init(_ place: FilePlace) throws {
         path = place.path
         // Opening a pipe would wait for its writer.
         let flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC
@@ -25,7 +25,7 @@ struct FileSource {
     }
 
     /// Tells this state of the file from others.
-    var stamp: String { Self.stamp(facts) }
+    package var stamp: String { Self.stamp(facts) }
 
     private static func stamp(_ facts: stat) -> String {
         let text = "\(facts.st_size) \(facts.st_mtim.tv_sec) \(facts.st_mtim.tv_nsec)"
@@ -34,7 +34,7 @@ struct FileSource {
 
     /// The bytes from an offset on; none at the end. That is where the file ended at first, so one that grows for
     /// ever does not hold the job.
-    func piece(at offset: Int, limit: Int = pieceBytes, _ attempt: Attempt) throws -> [UInt8] {
+    package func piece(at offset: Int, limit: Int = pieceBytes, _ attempt: Attempt) throws -> [UInt8] {
         try attempt.check()
         var piece = [UInt8](repeating: 0, count: max(0, min(size - offset, limit)))
         var count = 0
@@ -44,14 +44,14 @@ struct FileSource {
         return count == piece.count ? piece : Array(piece[..<count])
     }
 
-    func checkUnchanged() throws {
+    package func checkUnchanged() throws {
         var now = stat()
         guard fstat(file.number, &now) == 0, Self.stamp(now) == stamp else {
             throw JobFailure("CHANGED", "\(quoted(path)) changed while it was read")
         }
     }
 
-    func forEachPiece(_ attempt: Attempt, _ body: ([UInt8]) throws -> Void) throws {
+    package func forEachPiece(_ attempt: Attempt, _ body: ([UInt8]) throws -> Void) throws {
         var offset = 0
         while case let piece = try piece(at: offset, attempt), !piece.isEmpty {
             offset += piece.count
@@ -61,7 +61,7 @@ struct FileSource {
     }
 
     /// In hexadecimal digits.
-    func hash(_ algorithm: String, _ attempt: Attempt) throws -> String {
+    package func hash(_ algorithm: String, _ attempt: Attempt) throws -> String {
         guard let hash = try Digest.ofStream(by: algorithm, { add in try forEachPiece(attempt) { add($0[...]) } })
         else {
             throw JobFailure.unsupported("The algorithm \(algorithm) is not supported by this machine's OpenSSL")

@@ -2,7 +2,7 @@ import CJobs
 import Glibc
 
 /// Turns a stream of text from one encoding into another, by the system's iconv. Nothing is replaced or dropped.
-final class TextConverter {
+package final class TextConverter {
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
     private let converter: iconv_t
@@ -14,7 +14,7 @@ final class TextConverter {
     private var isAtStart = true
 
     /// - Parameter isReading: whether it converts to UTF-8, or from it.
-    init(_ name: String?, isReading: Bool) throws {
+    package init(_ name: String?, isReading: Bool) throws {
         let encoding = name ?? "UTF-8"
         let isName = !encoding.isEmpty && encoding.allSatisfy { $0.isLetter || $0.isNumber || "-_.".contains($0) }
         guard isName, let converter = isReading ? iconv_open("UTF-8", encoding) : iconv_open(encoding, "UTF-8"),
@@ -25,7 +25,7 @@ final class TextConverter {
 
     deinit { iconv_close(converter) }
 
-    func convert(_ piece: [UInt8], isLast: Bool = false) throws -> [UInt8] {
+    package func convert(_ piece: [UInt8], isLast: Bool = false) throws -> [UInt8] {
         var input = held + piece
         var output = [UInt8](repeating: 0, count: 4 * input.count + 16)
         var (inputLeft, outputLeft, error) = (input.count, output.count, Int32(0))

@@ -1,6 +1,7 @@
 import CJobs
 import Glibc
 import JSON
+import JobKit
 
 /// libarchive only turns entries into bytes and back. Files are opened here, so they stay within the allowed folders.
 extension FileJob {
@@ -44,7 +45,7 @@ extension FileJob {
     }
 
     func extract() throws -> JSONValue {
-        let limit = (try with.integer("maxMegabytes", in: 1...1 << 30) ?? 1_024) << 20
+        let limit = try with.requiredInteger("maxMegabytes") << 20
         let (source, folder) = (try FileSource(place("path")), try place("to", isTarget: true))
         try Self.loadLibrary()
         guard let archive = cjobs_archive_open(source.file.number) else {

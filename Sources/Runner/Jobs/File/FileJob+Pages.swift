@@ -3,11 +3,12 @@ import Foundation
 import Glibc
 import Hashing
 import JSON
+import JobKit
 
 /// The actions `rows` and `files`, which loops are made of (decision 166). Without `page` they find the pages; with one
 /// of these they give its items.
 extension FileJob {
-    private static let pageItems = 500
+    static let pageItems = 500
     /// A page ends with the row that takes it beyond this.
     private static let pageBytes = 256 << 10
     private static let pageLimit = 30_000
@@ -31,7 +32,7 @@ extension FileJob {
                 )
             }
         }
-        guard let page = try with.object("page", names: "before count stamp") else {
+        guard let page = try with.object("page") else {
             let rows = try OpenRows(with, subject: subject)
             return try pages(stamp: file.stamp) { try next(rows) }
         }
@@ -39,10 +40,10 @@ extension FileJob {
             let text = "\(quoted(file.path)) has changed since the loop began; cancel this run and start a new one"
             throw JobFailure("CHANGED", text, isFinal: true)
         }
-        let before = try page.integer("before", in: 0...Int.max) ?? 0
+        let before = try page.integer("before") ?? 0
         let rows = try bookmarks.take(subject, before: before) ?? OpenRows(with, subject: subject)
         while rows.position < before, try rows.next(in: file, attempt) != nil {}
-        let items = try (0..<(page.integer("count", in: 1...Self.pageItems) ?? 1)).compactMap { _ in try next(rows) }
+        let items = try (0..<(page.integer("count") ?? 1)).compactMap { _ in try next(rows) }
         try file.checkUnchanged()
         bookmarks.keep(rows)
         return JSONValue(members: ["items": .array(items)])
@@ -72,7 +73,7 @@ extension FileJob {
     /// A page is a range of names with a mark of each, so the steps of a loop may move, delete and add files: only what
     /// was there at first is an item.
     func files() throws -> JSONValue {
-        if let page = try with.object("page", names: "before first last marks") {
+        if let page = try with.object("page") {
             let (first, last) = (try page.required("first"), try page.required("last"))
             let marks = try Self.marks(of: page)
             let items = try listed { first <= $0 && $0 <= last && marks?.contains(Self.mark($0)) != false }

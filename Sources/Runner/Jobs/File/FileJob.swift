@@ -2,15 +2,10 @@ import FEEL
 import Foundation
 import Glibc
 import JSON
+import JobKit
 
 /// `thalweg:file`.
 struct FileJob {
-    private static let names: KeyValuePairs<String, String> = [
-        "read": "path format encoding", "write": "path content format encoding overwrite", "copy": "path to overwrite",
-        "move": "path to overwrite", "delete": "path", "list": "path pattern", "hash": "path algorithm",
-        "archive": "path paths to overwrite", "extract": "path to overwrite maxMegabytes",
-        "rows": "path format encoding delimiter header columns element schema page", "files": "path pattern page",
-    ]
     private static let listLimit = 10_000
 
     let with: JobArguments
@@ -19,15 +14,9 @@ struct FileJob {
     let overwrites: Bool
     private let action: String
 
-    init(_ value: JSONValue, _ folders: AllowedFolders, _ attempt: Attempt) throws {
-        let action = try JobArguments(value, names: nil).text("action") ?? ""
-        guard let names = Self.names.first(where: { $0.key == action })?.value else {
-            let list = Self.names.map(\.key).joined(separator: ", ")
-            throw JobFailure.invalid("Expected one of \(list) for 'with.action', but got \(quoted(action))")
-        }
-        with = try JobArguments(value, names: "action \(names)")
-        overwrites = try with.flag("overwrite") ?? true
-        (self.action, self.folders, self.attempt) = (action, folders, attempt)
+    init(_ with: JobArguments, _ folders: AllowedFolders, _ attempt: Attempt) throws {
+        (action, overwrites) = (try with.word("action"), try with.flag("overwrite"))
+        (self.with, self.folders, self.attempt) = (with, folders, attempt)
     }
 
     func run(zones: any TimeZoneRules, _ bookmarks: RowBookmarks) throws -> JSONValue {
@@ -45,7 +34,7 @@ struct FileJob {
         case "extract": return try extract()
         default:
             let file = try FileSource(place("path"))
-            let hash = try file.hash(with.word("algorithm", of: "sha256", "sha512", "sha1", "md5"), attempt)
+            let hash = try file.hash(with.word("algorithm"), attempt)
             return Self.result(file.path, bytes: file.size, ["hash": .string(hash)])
         }
     }
@@ -63,9 +52,9 @@ struct FileJob {
     }
 
     private func read() throws -> JSONValue {
-        let format = try with.word("format", of: "text", "lines", "json", "base64")
+        let format = try with.word("format")
         let file = try FileSource(place("path"))
-        guard file.size <= BuiltInJobs.resultBytes else {
+        guard file.size <= JobLimits.resultBytes else {
             throw JobFailure.tooLarge("\(quoted(file.path)) is larger than 2 MiB; use the job 'transform' for it")
         }
         var bytes: [UInt8] = []
@@ -85,7 +74,7 @@ struct FileJob {
 
     private func write() throws -> JSONValue {
         guard var bytes = with["content"]?.contentBytes else { throw with.mismatch("content", expected: "a value") }
-        if try with.word("format", of: "text", "base64") == "text" {
+        if try with.word("format") == "text" {
             bytes = try TextConverter(with.text("encoding"), isReading: false).convert(bytes, isLast: true)
         } else if let data = Data(base64Encoded: Data(bytes)) {
             bytes = Array(data)

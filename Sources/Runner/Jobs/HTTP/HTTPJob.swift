@@ -1,12 +1,12 @@
 import AsyncHTTPClient
 import Foundation
 import JSON
+import JobKit
 import NIOHTTP1
 import ProcessKit
 
 /// `thalweg:http`.
 struct HTTPJob {
-    private static let names = "url method query headers body connection accept paging saveTo"
     /// These say where a request goes and where it ends.
     private static let ownHeaders = ["host", "content-length", "transfer-encoding", "connection", "upgrade"]
     private static let redirectLimit = 5
@@ -25,9 +25,9 @@ struct HTTPJob {
 
     private var isRead: Bool { method == "GET" || method == "HEAD" }
 
-    init(_ value: JSONValue, _ web: WebClient, _ folders: AllowedFolders, _ attempt: Attempt) throws {
-        with = try JobArguments(value, names: Self.names)
-        (self.web, self.folders, self.attempt) = (web, folders, attempt)
+    init(_ with: JobArguments, _ context: JobContext) throws {
+        self.with = with
+        (web, folders, attempt) = (context.shared(WebClient.self), context.folders, context.attempt)
         start = try Self.address(with, attempt.connection).setting(with.pairs("query"))
         method = try with.text("method")?.uppercased() ?? (with["body"] == nil ? "GET" : "POST")
         guard ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(method) else {
@@ -52,7 +52,7 @@ struct HTTPJob {
     private static func address(_ with: JobArguments, _ connection: Connection?) throws -> URL {
         var text = try connection == nil ? with.required("url") : with.text("url") ?? ""
         if let connection {
-            guard connection.type == "http", let base = connection.settings["url"] else {
+            guard connection.type == HTTPConnection.name, let base = connection.settings["url"] else {
                 throw JobFailure("CONNECTION", "Expected a connection of the type 'http'", isFinal: true)
             }
             let path = text.prefix { $0 != "?" }
@@ -71,7 +71,7 @@ struct HTTPJob {
     func probe() async throws -> Int { Int(try await send(to: start, page: 1).response.status.code) }
 
     func run() async throws -> JSONValue {
-        let paging = try with.object("paging", names: "items next parameter maxPages").map(Paging.init)
+        let paging = try with.object("paging").map(Paging.init)
         let draft = try with.text("saveTo").map { try FileDraft(for: folders.locate($0, isTarget: true), attempt) }
         let (first, url) = try await fetch(paging?.first(start) ?? start, page: 1)
         var (result, fields) = (JSONObject(), JSONObject())
@@ -85,7 +85,7 @@ struct HTTPJob {
         } else if let draft {
             try await save(first, from: url, in: draft)
         } else {
-            let bytes = try await WebClient.body(of: first, from: url, limit: BuiltInJobs.resultBytes)
+            let bytes = try await WebClient.body(of: first, from: url, limit: JobLimits.resultBytes)
             let isJSON = first.headers.first(name: "Content-Type")?.lowercased().contains("json") ?? false
             result.set(
                 "body",
@@ -126,7 +126,7 @@ struct HTTPJob {
             let lines: [UInt8] = items.flatMap { $0.serialized() + [10] }
             (count, size) = (count + items.count, size + lines.count)
             if let draft { try await onOwnThread { try draft.write(lines) } } else { all += items }
-            guard draft != nil || size <= BuiltInJobs.resultBytes else { throw JobFailure.resultTooLarge }
+            guard draft != nil || size <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
             guard let next else { break }
             guard page < paging.limit else {
                 throw JobFailure.tooLarge("there are more than \(page) pages; see 'maxPages'")

@@ -1,5 +1,6 @@
 import Foundation
 import JSON
+import JobKit
 import NIOHTTP1
 
 /// How one page of an answer leads to the next.
@@ -10,7 +11,7 @@ struct Paging {
     private let parameter: String?
 
     init(_ with: JobArguments) throws {
-        limit = try with.integer("maxPages", in: 1...1_000_000) ?? 1_000
+        limit = try with.requiredInteger("maxPages")
         (items, next, parameter) = (try with.text("items") ?? "", try with.text("next"), try with.text("parameter"))
     }
 

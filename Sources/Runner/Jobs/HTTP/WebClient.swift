@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import Foundation
 import JSON
+import JobKit
 import NIOCore
 import NIOHTTP1
 import NIOSSL
@@ -51,10 +52,10 @@ extension URL {
 }
 
 /// Sends the requests of jobs, and keeps their OAuth2 tokens.
-final class WebClient: Sendable {
+final class WebClient: JobResource {
     private static let tokenLimit = 1_000
 
-    static func configuration(trusting files: [String]) -> HTTPClient.Configuration {
+    private static func configuration(trusting files: [String]) -> HTTPClient.Configuration {
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
         configuration.timeout.connect = .seconds(10)
@@ -73,10 +74,13 @@ final class WebClient: Sendable {
     /// By all that a connection says, so only who has the same secret gets the same token.
     private let tokens = Mutex<[Connection: (token: String, end: Int64)]>([:])
 
-    init(_ client: HTTPClient, hosts: AllowedHosts) {
-        self.client = client
-        self.hosts = hosts
+    init(_ allowances: Allowances) {
+        let configuration = Self.configuration(trusting: allowances.authorities)
+        client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        hosts = AllowedHosts(allowances.hosts)
     }
+
+    func shutDown() async { try? await client.shutdown() }
 
     /// Sends one request. The attempt's time-out ends it, by cancelling the task.
     func send(_ method: String, _ url: URL, _ headers: HTTPHeaders, body: [UInt8]?, _ attempt: Attempt) async throws

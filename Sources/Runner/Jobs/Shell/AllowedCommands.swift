@@ -1,4 +1,5 @@
 import Glibc
+import JobKit
 
 /// The programs that jobs may start.
 struct AllowedCommands: Sendable {

@@ -1,5 +1,6 @@
 import CJobs
 import Glibc
+import JobKit
 import Synchronization
 
 /// The keepers of this process that wait for another program (decision 164).

@@ -1,5 +1,6 @@
 import CJobs
 import Glibc
+import JobKit
 import ProcessKit
 
 /// A program below a keeper, which sees to it that nothing of it outlives the attempt: see `keeper.c`.

@@ -1,11 +1,11 @@
 import CJobs
 import Glibc
 import JSON
+import JobKit
 import ProcessKit
 
 /// `thalweg:shell`.
 struct ShellJob {
-    private static let names = "command script arguments input env directory output exitCodes limits connection"
     private static let textBytes = 64 << 10
     private static let errorBytes = 2_000
 
@@ -16,8 +16,7 @@ struct ShellJob {
     private let format: String
     private let meanings: [String: String]
 
-    init(_ value: JSONValue, _ commands: AllowedCommands, _ folders: AllowedFolders) throws {
-        let with = try JobArguments(value, names: Self.names)
+    init(_ with: JobArguments, _ commands: AllowedCommands, _ folders: AllowedFolders) throws {
         let script = try with.text("script").map { [AllowedCommands.shell, "-c", $0, "sh"] }
         let command = try with.texts("command")
         guard let words = script ?? command, script == nil || command == nil, words.first?.isEmpty == false else {
@@ -37,7 +36,7 @@ struct ShellJob {
             input: with["input"]?.contentBytes ?? []
         )
         program.limits = try Self.limits(with)
-        format = try with.word("output", of: "text", "lines", "json", "none")
+        format = try with.word("output")
         meanings = try Self.meanings(with)
         directory = try with.text("directory").map { path in
             do {
@@ -62,8 +61,8 @@ struct ShellJob {
     }
 
     private static func limits(_ with: JobArguments) throws -> cjobs_program {
-        let given = try with.object("limits", names: "memoryMegabytes cpuSeconds fileMegabytes openFiles")
-        func limit(_ name: String) throws -> UInt64 { UInt64(try given?.integer(name, in: 1...1 << 30) ?? 0) }
+        let given = try with.object("limits")
+        func limit(_ name: String) throws -> UInt64 { UInt64(try given?.integer(name) ?? 0) }
         var limits = cjobs_program()
         (limits.memory_bytes, limits.file_bytes) = (
             try limit("memoryMegabytes") << 20, try limit("fileMegabytes") << 20
@@ -74,14 +73,14 @@ struct ShellJob {
 
     private static func meanings(_ with: JobArguments) throws -> [String: String] {
         var meanings = ["0": "ok"]
-        guard let codes = try with.object("exitCodes", names: nil) else { return meanings }
+        guard let codes = try with.object("exitCodes") else { return meanings }
         for member in codes.members {
             guard let code = UInt8(member.key) else {
                 throw JobFailure.invalid(
                     "Expected codes from 0 to 255 in 'with.exitCodes', but got \(quoted(member.key))"
                 )
             }
-            meanings[String(code)] = try codes.word(member.key, of: "ok", "warn", "skip", "retry", "fail")
+            meanings[String(code)] = try codes.word(member.key)
         }
         return meanings
     }
@@ -94,7 +93,7 @@ struct ShellJob {
         defer { if rmdir(home) != 0 { Files.removeTree(home) } }
         var program = program
         program.environment = environment(home: home, attempt)
-        var capture = Capture(attempt, limit: format == "text" ? Self.textBytes : BuiltInJobs.resultBytes)
+        var capture = Capture(attempt, limit: format == "text" ? Self.textBytes : JobLimits.resultBytes)
         defer { capture.finish() }
         let (ending, leftovers) = try program.run(in: directory ?? Descriptor(folder: home), attempt) {
             capture.receive($1, from: $0)

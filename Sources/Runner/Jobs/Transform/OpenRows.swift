@@ -1,4 +1,5 @@
 import JSON
+import JobKit
 import Synchronization
 
 /// The rows of a file, as far as they have been read. It holds no descriptor, so it may wait for its next page.
@@ -37,11 +38,13 @@ final class OpenRows: @unchecked Sendable {
 
 /// Where a runner has stopped reading files, so that the next page costs no more than the first. Without a bookmark, as
 /// after a restart, it reads the file from its beginning once.
-final class RowBookmarks: Sendable {
+final class RowBookmarks: JobResource {
     private static let limit = 64
 
     /// The oldest first.
     private let all = Mutex<[OpenRows]>([])
+
+    init(_ allowances: Allowances) {}
 
     /// The one that is nearest before a row.
     func take(_ subject: String, before position: Int) -> OpenRows? {

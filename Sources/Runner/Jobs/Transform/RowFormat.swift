@@ -1,4 +1,6 @@
 import JSON
+import JobKit
+import JobSchema
 
 /// Takes text in UTF-8 piece by piece, and gives the rows that have become whole.
 protocol RowReader {
@@ -37,8 +39,23 @@ struct RowFormat {
         var isRight = false
     }
 
-    /// What it reads of an object.
-    static let names = "format delimiter header columns lineEnd element root"
+    static let readingArguments = [
+        JobArgument("format", .text, "`csv`, `json`, `jsonl`, `xml` or `fixed`. Unless given, the file's extension."),
+        JobArgument("encoding", .text, "A name that `iconv -l` lists, instead of UTF-8."),
+        JobArgument("delimiter", .text, "For `csv`: one ASCII character.", default: .string(",")),
+        JobArgument("header", .boolean, "For `csv`: whether the first row has the names.", default: .bool(true)),
+        JobArgument("columns", .list(.any), "For `csv`: names. For `fixed`: objects `{name, width, align}`."),
+        JobArgument("element", .text, "For `xml`: the name of a row.", default: .string("row")),
+    ]
+    static let arguments = readingArguments + [
+        JobArgument("lineEnd", .words(["\n", "\r\n"]), "The line ending to write.", default: .string("\n")).checkedOnlyAtRunTime,
+        JobArgument("root", .text, "For writing `xml`: the name of the root.", default: .string("rows")),
+    ]
+    private static let columnMembers = [
+        JobArgument("name", .text, "The field.").required,
+        JobArgument("width", .integer(1...10_000), "In characters.").required,
+        JobArgument("align", .words(["left", "right"]), "The side of the value.", default: .string("left")),
+    ]
 
     let kind: Kind
     let delimiter: UInt8
@@ -59,8 +76,8 @@ struct RowFormat {
         guard delimiter.count == 1, !"\"\r\n".utf8.contains(delimiter[0]) else {
             throw with.mismatch("delimiter", expected: "one ASCII character")
         }
-        (self.kind, self.delimiter, hasHeader) = (kind, delimiter[0], try with.flag("header") ?? true)
-        lineEnd = Array(try with.word("lineEnd", of: "\n", "\r\n").utf8)
+        (self.kind, self.delimiter, hasHeader) = (kind, delimiter[0], try with.flag("header"))
+        lineEnd = Array(try (with.text("lineEnd") ?? "\n").utf8)
         (element, root) = (try with.text("element") ?? "row", try with.text("root") ?? "rows")
         guard kind == .fixed else {
             columns = try with.texts("columns")?.map { Column(name: $0) }
@@ -68,11 +85,11 @@ struct RowFormat {
         }
         guard let list = try with.list("columns") else { throw with.mismatch("columns", expected: "a list") }
         columns = try list.map { value in
-            let column = try JobArguments(value, names: "name width align", path: "columns")
-            guard let width = try column.integer("width", in: 1...10_000) else {
+            let column = try JobArguments(value, declared: Self.columnMembers, path: "columns")
+            guard let width = try column.integer("width") else {
                 throw column.mismatch("width", expected: "a whole number")
             }
-            let isRight = try column.word("align", of: "left", "right") == "right"
+            let isRight = try column.word("align") == "right"
             return Column(name: try column.required("name"), width: width, isRight: isRight)
         }
     }

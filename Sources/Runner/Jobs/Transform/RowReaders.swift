@@ -1,4 +1,5 @@
 import JSON
+import JobKit
 
 /// One row a line; empty lines are none.
 struct LineReader: RowReader {

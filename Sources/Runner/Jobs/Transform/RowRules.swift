@@ -1,6 +1,8 @@
 import FEEL
 import Glibc
 import JSON
+import JobKit
+import JobSchema
 
 /// What becomes of a row between reading and writing: its schema, `where` and `map`.
 struct RowRules {
@@ -31,6 +33,17 @@ struct RowRules {
         }
     }
 
+    static let schemaArgument = JobArgument(
+        "schema",
+        .map(.object([
+            JobArgument("type", .words(["string", "number", "integer", "boolean", "date"]), "Strings are converted; empty ones become null.", default: .string("string")),
+            JobArgument("required", .boolean, "Whether an empty value is an error.", default: .bool(false)),
+            JobArgument("decimal", .words([".", ","]), "The decimal separator.", default: .string(".")).checkedOnlyAtRunTime,
+            JobArgument("check", .expression, "A condition that the row must meet, unless the value is empty."),
+        ])),
+        "The fields to convert and check, by name."
+    )
+
     private let fields: [Field]
     private let condition: FEELExpression?
     private let mapping: FEELExpression?
@@ -38,20 +51,19 @@ struct RowRules {
     private let environment: FEELEnvironment
 
     init(_ with: JobArguments, zones: any TimeZoneRules) throws {
-        let schema = try with.object("schema", names: nil)
+        let schema = try with.object("schema")
         fields = try (schema?.members ?? []).compactMap { member in
-            guard let field = try schema?.object(member.key, names: "type required decimal check") else { return nil }
+            guard let field = try schema?.object(member.key) else { return nil }
             return Field(
                 name: member.key,
-                type: try field.word("type", of: "string", "number", "integer", "boolean", "date"),
-                isRequired: try field.flag("required") ?? false,
-                hasDecimalComma: try field.word("decimal", of: ".", ",") == ",",
+                type: try field.word("type"),
+                isRequired: try field.flag("required"),
+                hasDecimalComma: try field.word("decimal") == ",",
                 check: try Self.expression("check", in: field)
             )
         }
         condition = try Self.expression("where", in: with)
         mapping = try Self.expression("map", in: with) ?? Self.expression("expression", in: with)
-        _ = try with.object("variables", names: nil)
         variables = FEELContext((with["variables"]?.objectValue?.members ?? []).map { ($0.key, FEELValue($0.value)) })
         environment = FEELEnvironment(nowEpochMilliseconds: Int64(time(nil)) * 1_000, timeZoneRules: zones)
     }

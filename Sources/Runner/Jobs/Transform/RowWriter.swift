@@ -1,4 +1,5 @@
 import JSON
+import JobKit
 
 /// Turns rows into text in UTF-8, one after the other.
 struct RowWriter {

@@ -1,9 +1,9 @@
 import FEEL
 import JSON
+import JobKit
 
 /// `thalweg:transform`.
 struct TransformJob {
-    private static let names = "from schema where map variables to onError maxErrors"
     /// How many bad rows, and how many warnings, the log is told of.
     private static let notedLimit = 100
 
@@ -12,9 +12,9 @@ struct TransformJob {
     private let folders: AllowedFolders
     private let attempt: Attempt
 
-    init(_ value: JSONValue, _ folders: AllowedFolders, _ zones: any TimeZoneRules, _ attempt: Attempt) throws {
-        let isExpression = try JobArguments(value, names: nil)["expression"] != nil
-        with = try JobArguments(value, names: isExpression ? "expression variables" : Self.names)
+    init(_ with: JobArguments, _ folders: AllowedFolders, _ zones: any TimeZoneRules, _ attempt: Attempt) throws {
+        if with["expression"] != nil { try with.allowOnly(["expression", "variables"]) }
+        self.with = with
         rules = try RowRules(with, zones: zones)
         (self.folders, self.attempt) = (folders, attempt)
     }
@@ -27,8 +27,8 @@ struct TransformJob {
                 throw JobFailure("BAD_ROW", error.text, isFinal: true)
             }
         }
-        let skips = try with.word("onError", of: "fail", "skip") == "skip"
-        let errorLimit = skips ? try with.integer("maxErrors", in: 0...Int.max) ?? .max : 0
+        let skips = try with.word("onError") == "skip"
+        let errorLimit = skips ? try with.integer("maxErrors") ?? .max : 0
         var target = try RowTarget(with, folders, attempt)
         var (read, written, skipped, warnings) = (0, 0, 0, 0)
         try forEachRow { input in
@@ -58,7 +58,7 @@ struct TransformJob {
     }
 
     private func forEachRow(_ body: (JSONValue) throws -> Void) throws {
-        guard let from = try with.object("from", names: "file text rows encoding \(RowFormat.names)"),
+        guard let from = try with.object("from"),
             ["file", "text", "rows"].count(where: { from[$0] != nil }) == 1
         else { throw with.mismatch("from", expected: "an object with one of 'file', 'text' and 'rows'") }
         if let rows = try from.list("rows") { return try rows.forEach(body) }
@@ -81,13 +81,13 @@ private struct RowTarget {
     private var size = 0
 
     init(_ with: JobArguments, _ folders: AllowedFolders, _ attempt: Attempt) throws {
-        guard let to = try with.object("to", names: "file encoding overwrite \(RowFormat.names)") else { return }
+        guard let to = try with.object("to") else { return }
         let encoding = try to.text("encoding")
         writer = RowWriter(try RowFormat(to), encoding: encoding)
         guard let path = try to.text("file") else { return }
         file = (
             try FileDraft(for: folders.locate(path, isTarget: true), attempt),
-            try TextConverter(encoding, isReading: false), try to.flag("overwrite") ?? true
+            try TextConverter(encoding, isReading: false), try to.flag("overwrite")
         )
     }
 
@@ -101,7 +101,7 @@ private struct RowTarget {
         if let file, text.count >= FileSource.pieceBytes {
             try file.draft.write(file.converter.convert(exchange(&text, with: [])))
         }
-        guard size + text.count <= BuiltInJobs.resultBytes else { throw JobFailure.resultTooLarge }
+        guard size + text.count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
     }
 
     mutating func finish() throws -> JSONObject {

@@ -1,5 +1,6 @@
 import CExpat
 import JSON
+import JobKit
 
 /// Reads the elements of one name as rows, with expat; never a DTD. Prefixes of names are left out.
 final class XMLRowReader: RowReader {

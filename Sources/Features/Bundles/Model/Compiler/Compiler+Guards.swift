@@ -1,4 +1,5 @@
 import BPMNParsing
+import JobSchema
 
 /// What is put around a step, from the inside out: its time-out, what undoes it, its error branch, and `finally`.
 extension Compiler {
@@ -27,7 +28,7 @@ extension Compiler {
 
     mutating func guarded(_ step: Step) -> Block {
         var block = self.core(step)
-        let isJob = step.action == "job" || BuiltInJob.all.contains { $0.kind == step.action }
+        let isJob = step.action == "job" || self.vocabulary.jobs.contains { $0.name == step.action }
         let isLimited = step["timeout"] != nil && !isJob
         let isTried = step["onError"] != nil || step["finally"] != nil
         let isGroup = step.action == "steps" || step.action == "parallel"

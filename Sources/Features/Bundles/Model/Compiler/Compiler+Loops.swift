@@ -1,11 +1,9 @@
 import BPMNParsing
 import JSON
+import JobSchema
 
 /// `each`: over a list, or page by page over the rows of a file or the files of a folder (decision 166).
 extension Compiler {
-    /// The keys that say how the rows of a file are read.
-    static let rowOptions = ["format", "encoding", "delimiter", "header", "columns", "element", "schema"]
-
     mutating func loop(_ step: Step) -> Block {
         guard let node = step["each"] else { return Block() }
         let title = step.title ?? "each \(step["as"]?.scalar ?? "item")"
@@ -43,15 +41,15 @@ extension Compiler {
 
     /// The arguments of the file job that reads the pages.
     private mutating func source(_ node: YAMLNode) -> Formula {
-        let isRows = node["rowsOf"] != nil
-        let (path, options) = isRows ? ("rowsOf", Self.rowOptions) : ("filesIn", ["pattern"])
+        let (isRows, rowOptions) = (node["rowsOf"] != nil, self.vocabulary.rowOptions.map(\.name))
+        let (path, options) = isRows ? ("rowsOf", rowOptions) : ("filesIn", ["pattern"])
         var arguments = [(key: "action", value: Formula(text: isRows ? "rows" : "files"))]
         for entry in node.entries ?? [] {
             if entry.name == path {
                 arguments.append(("path", self.text(entry.value)))
             } else if options.contains(entry.name) {
                 arguments.append((entry.name, self.value(entry.value)))
-            } else if node[path] != nil, (Self.rowOptions + ["filesIn", "pattern"]).contains(entry.name) {
+            } else if node[path] != nil, (rowOptions + ["filesIn", "pattern"]).contains(entry.name) {
                 let message = "Expected a key that goes with '\(path)', but got '\(entry.name)'."
                 self.findings.add(.bundleKey, at: entry.key, message, advice: "Remove it.")
             }

@@ -38,7 +38,7 @@ extension Compiler {
         let outer = self.findings.stepID
         defer { self.findings.stepID = outer }
         self.findings.stepID = node["id"]?.scalar
-        let actions = Action.all(in: node)
+        let actions = self.vocabulary.actions(in: node)
         guard actions.count == 1, self.admitsStep(at: node) else {
             // That it is faulty was said; that later steps read its result is no further fault.
             if let name = node["id"]?.scalar { self.names.visible.insert(name) }

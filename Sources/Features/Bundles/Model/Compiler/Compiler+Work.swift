@@ -2,12 +2,13 @@ import BPMNModel
 import BPMNParsing
 import FEEL
 import JSON
+import JobSchema
 
 /// The steps that do or await something themselves.
 extension Compiler {
     mutating func work(_ step: Step) -> Block {
         guard let node = step[step.action] else { return Block() }
-        if let job = BuiltInJob.all.first(where: { $0.kind == step.action }) { return self.builtIn(job, node, step) }
+        if let job = self.vocabulary.jobs.first(where: { $0.name == step.action }) { return self.builtIn(job, node, step) }
         switch step.action {
         case "job": return self.job(node, step)
         case "call": return self.call(node, step)
@@ -40,27 +41,36 @@ extension Compiler {
 
     // MARK: Jobs
 
-    private mutating func builtIn(_ job: BuiltInJob, _ node: YAMLNode, _ step: Step) -> Block {
+    private mutating func builtIn(_ job: JobDeclaration, _ node: YAMLNode, _ step: Step) -> Block {
         var arguments = self.entries(node)
-        if node.entries == nil, let name = node.items == nil ? job.short.text : job.short.list {
+        if node.entries == nil, let name = node.items == nil ? job.shorthand.text : job.shorthand.list {
             arguments = [(name, node.items == nil ? self.text(node) : self.value(node))]
         }
-        if job.kind == "shell", let script = node.scalar == nil ? node["script"] : node, script.isTemplate {
+        for argument in job.publicArguments {
+            let isWhole = node.scalar != nil && argument.name == job.shorthand.text
+            if let value = isWhole ? node : node[argument.name] { self.checkCode(in: value, of: argument.type) }
+        }
+        return self.builtIn(job.name, with: Formula(entries: arguments), step, into: step.variable)
+    }
+
+    /// Checks the scripts and expressions among a job's arguments. They are texts here, and code to the runner.
+    private mutating func checkCode(in node: YAMLNode, of type: JobArgument.ValueType) {
+        switch type {
+        case .script where node.isTemplate:
             self.findings.add(
                 .bundleValue,
-                at: script,
+                at: node,
                 "Expected a script without '${{', which would let a value run as a command, but got one.",
                 advice: "Pass the value in 'arguments' and read \"$1\", or write the command as a list."
             )
+        case .expression where !node.isComputed:
+            if let source = node.value?.stringValue { self.parsed(source, at: node) }
+        case .list(let inner): for item in node.items ?? [] { self.checkCode(in: item, of: inner) }
+        case .map(let inner): for entry in node.entries ?? [] { self.checkCode(in: entry.value, of: inner) }
+        case .object(let members):
+            for member in members { if let value = node[member.name] { self.checkCode(in: value, of: member.type) } }
+        default: break
         }
-        if job.kind == "transform" {
-            // These are texts here, which the runner reads as FEEL.
-            let checks = (node["schema"]?.entries ?? []).map { $0.value["check"] }
-            for case let text? in ["where", "map", "expression"].map({ node[$0] }) + checks where !text.isComputed {
-                if let source = text.value?.stringValue { self.parsed(source, at: text) }
-            }
-        }
-        return self.builtIn(job.kind, with: Formula(entries: arguments), step, into: step.variable)
     }
 
     /// - Parameter variable: gets the result.
@@ -72,7 +82,7 @@ extension Compiler {
         }
         var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? kind)
         // The runner keeps to the time-out itself, and its lease is much shorter.
-        let type = BuiltInJob.typePrefix + kind + (label.map { "@" + $0 } ?? "")
+        let type = JobDeclaration.typePrefix + kind + (label.map { "@" + $0 } ?? "")
         task.extensions = self.attempts(of: step, type: type, timeout: nil) + Self.headers(headers)
         let output = variable.map { (target: $0, source: "=result") }
         task.extensions += Self.mappings(inputs: [("with", arguments.attribute)], output: output)
@@ -81,8 +91,8 @@ extension Compiler {
     }
 
     private mutating func job(_ node: YAMLNode, _ step: Step) -> Block {
-        if let type = node.scalar, type.hasPrefix(BuiltInJob.typePrefix) {
-            let kind = type.dropFirst(BuiltInJob.typePrefix.count).prefix { $0 != "@" }
+        if let type = node.scalar, type.hasPrefix(JobDeclaration.typePrefix) {
+            let kind = type.dropFirst(JobDeclaration.typePrefix.count).prefix { $0 != "@" }
             let message = "Expected the type of a worker of your own, but got \(quoted(type))."
             self.findings.add(.bundleValue, at: node, message, advice: "Write the key \(quoted(String(kind))) instead.")
         }

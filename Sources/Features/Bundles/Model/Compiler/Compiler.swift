@@ -27,6 +27,8 @@ struct Compiler {
     var handler: String?
     var hasUndo = false
 
+    var vocabulary: Vocabulary { self.findings.vocabulary }
+
     init(findings: Findings) { self.findings = findings }
 
     mutating func compile(_ file: [UInt8]) -> CompiledBundle {

@@ -1,103 +1,41 @@
-/// A kind of job that runners do, with the names of its arguments (docs/reference/jobs.md). Their values are the
-/// runner's to check: most are known only then.
-struct BuiltInJob: Sendable {
-    static let typePrefix = "thalweg:"
+import JobSchema
 
-    var kind: String
-    var about: String
-    var arguments: [Field]
-    /// The argument that a scalar in the place of all of them stands for, and the one that a list does.
-    var short: (text: String?, list: String?) = (nil, nil)
-
+/// The bundle step of a built-in job. Only names, words and nested objects are checked here: most other values are
+/// known only at run time, where the runner checks them.
+extension JobDeclaration {
     var field: Field {
         let forms: [Shape?] = [
-            self.short.text.map { _ in .text }, self.short.list.map { _ in .list(.anything) }, .object(self.arguments),
+            self.shorthand.text.map { _ in .text }, self.shorthand.list.map { _ in .list(.anything) },
+            .object(self.publicArguments.fields),
         ]
-        return Field(self.kind, .either(forms.compactMap { $0 }), self.about)
+        return Field(self.name, .either(forms.compactMap { $0 }), self.summary)
     }
+}
 
-    static let all = [
-        BuiltInJob(
-            kind: "shell",
-            about: "Runs a script (a text) or a program with its arguments (a list).",
-            arguments: Self.oneOf("command script")
-                + Self.optional("arguments input env directory exitCodes limits connection")
-                + [Self.choice("output", "text lines json none")],
-            short: ("script", "command")
-        ),
-        BuiltInJob(
-            kind: "http",
-            about: "Sends an HTTP request.",
-            arguments: Self.oneOf("url connection") + Self.optional("method query headers body accept paging saveTo"),
-            short: ("url", nil)
-        ),
-        BuiltInJob(
-            kind: "file",
-            about: "Reads, writes, moves, copies, deletes, lists, hashes or archives files.",
-            arguments: [Self.choice("action", "read write copy move delete list hash archive extract").required]
-                + Self.oneOf("path paths")
-                + Self.optional("to content format encoding overwrite pattern algorithm maxMegabytes")
-        ),
-        BuiltInJob(
-            kind: "transform",
-            about: "Converts, checks, filters and maps rows.",
-            arguments: Self.oneOf("from expression", shapes: ["from": Self.source])
-                + [Field("schema", Self.orExpression(.map(keys: nil, Self.rowField))), Field("to", Self.target)]
-                + Self.optional("where map variables maxErrors") + [Self.choice("onError", "fail skip")]
-        ),
-        BuiltInJob(
-            kind: "object",
-            about: "Puts, gets, queries or deletes objects.",
-            arguments: [Self.choice("action", "put get query delete").required] + Self.oneOf("collection document")
-                + Self.optional("name version value text path contentType metadata timeToLive ifMatch")
-                + Self.optional("overwrite saveTo filter sort limit")
-        ),
-        BuiltInJob(
-            kind: "message",
-            about: "Publishes a message.",
-            arguments: Self.oneOf("name") + Self.optional("correlationKey variables timeToLive"),
-            short: ("name", nil)
-        ),
-        BuiltInJob(
-            kind: "start",
-            about: "Starts a bundle or process, and does not wait for it.",
-            arguments: Self.oneOf("process") + Self.optional("version variables"),
-            short: ("process", nil)
-        ),
-        BuiltInJob(
-            kind: "alarm",
-            about: "Raises or clears an alarm.",
-            arguments: Self.oneOf("name") + Self.optional("summary")
-                + [Self.choice("action", "raise clear"), Self.choice("severity", "info warning critical")],
-            short: ("name", nil)
-        ),
-        BuiltInJob(
-            kind: "lock",
-            about: "Takes or releases a lock or a semaphore.",
-            arguments: Self.oneOf("name") + Self.optional("permits holder timeToLive")
-                + [Self.choice("action", "acquire release")],
-            short: ("name", nil)
-        ),
-    ]
-
-    private static let rowFormat = Self.optional("format encoding delimiter header columns lineEnd element root")
-    private static let source = Self.orExpression(.object(Self.oneOf("file text rows") + Self.rowFormat))
-    private static let target = Self.orExpression(.object(Self.optional("file overwrite") + Self.rowFormat))
-    private static let rowField = Self.orExpression(
-        .object([Self.choice("type", "string number integer boolean date")] + Self.optional("required decimal check"))
-    )
-
-    private static func orExpression(_ shape: Shape) -> Shape { .either([shape, .pattern(.expression)]) }
-
-    private static func optional(_ names: String) -> [Field] {
-        names.split(separator: " ").map { Field(String($0), .anything) }
+extension [JobArgument] {
+    /// One field for each name, which may be declared for several actions.
+    fileprivate var fields: [Field] {
+        var fields: [Field] = []
+        for argument in self where !fields.contains(where: { $0.name == argument.name }) {
+            let all = self.filter { $0.name == argument.name }
+            let shape = argument.isCheckedAtDeployment && all.count == 1 ? argument.type.shape : nil
+            let about = all.map(\.summary).joined(separator: " ")
+            // What only some actions require is left to the runner, unless other arguments can stand in for it.
+            let isGeneral = self.contains { $0.group == argument.group && $0.actions.isEmpty }
+            fields.append(Field(argument.name, shape ?? .anything, about, group: isGeneral ? argument.group : nil))
+        }
+        return fields
     }
+}
 
-    private static func oneOf(_ names: String, shapes: [String: Shape] = [:]) -> [Field] {
-        names.split(separator: " ").map { Field(String($0), shapes[String($0)] ?? .anything, group: names) }
-    }
-
-    private static func choice(_ name: String, _ words: String) -> Field {
-        Field(name, .computed(.words(words.split(separator: " ").map(String.init))))
+extension JobArgument.ValueType {
+    /// Nil if a bundle may have any value here.
+    fileprivate var shape: Shape? {
+        switch self {
+        case .words(let words): .computed(.words(words))
+        case .object(let members): .either([.object(members.fields), .pattern(.expression)])
+        case .map(let inner): inner.shape.map { .either([.map(keys: nil, $0), .pattern(.expression)]) }
+        default: nil
+        }
     }
 }

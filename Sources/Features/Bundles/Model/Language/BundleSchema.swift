@@ -1,24 +1,26 @@
 import JSON
+package import JobSchema
 
 /// The JSON Schema of bundles, for editors. It knows keys and forms; names and expressions are left to the compiler.
 package enum BundleSchema {
     /// Draft 7, which editors know best.
-    package static let text: [UInt8] = {
+    package static func text(jobs: [JobDeclaration]) -> [UInt8] {
+        let step = Self.step(Vocabulary(jobs: jobs))
         let head: KeyValuePairs<String, JSONValue> = [
             "$schema": .string("http://json-schema.org/draft-07/schema#"), "title": .string("Thalweg bundle"),
         ]
         var schema = Self.joined(JSONValue(members: head), Self.schema(of: Vocabulary.bundle))
-        schema = Self.joined(schema, JSONValue(members: ["definitions": JSONValue(members: ["step": Self.step])]))
+        schema = Self.joined(schema, JSONValue(members: ["definitions": JSONValue(members: ["step": step])]))
         return schema.serializedPretty() + [UInt8(ascii: "\n")]
-    }()
+    }
 
     /// Each key is described once; the alternatives only say which go together.
-    private static var step: JSONValue {
+    private static func step(_ vocabulary: Vocabulary) -> JSONValue {
         var fields: [Field] = []
-        for field in Vocabulary.actions.flatMap(\.fields) where !fields.contains(where: { $0.name == field.name }) {
+        for field in vocabulary.actions.flatMap(\.fields) where !fields.contains(where: { $0.name == field.name }) {
             fields.append(Field(field.name, field.shape, field.about))
         }
-        let alternatives = Vocabulary.actions.map { action in
+        let alternatives = vocabulary.actions.map { action in
             JSONValue(members: [
                 "required": Self.texts([action.name] + action.companions.requirements.joined()),
                 "propertyNames": JSONValue(members: ["enum": Self.texts(action.fields.map(\.name))]),

@@ -5,13 +5,17 @@ import Suggestions
 /// What is wrong with one file.
 struct Findings {
     let fileName: String
+    let vocabulary: Vocabulary
     private var collector = FindingCollector(limit: BundleLimits.findings)
     /// To look for similar words takes long: only the first findings get such a hint.
     private var hintsLeft = 20
     /// The id of the step that is being read.
     var stepID: String?
 
-    init(fileName: String) { self.fileName = fileName }
+    init(fileName: String, vocabulary: Vocabulary) {
+        self.fileName = fileName
+        self.vocabulary = vocabulary
+    }
 
     var error: BPMNError? { self.collector.error() }
 

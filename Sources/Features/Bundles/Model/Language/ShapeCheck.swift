@@ -40,12 +40,12 @@ extension Findings {
         let outer = self.stepID
         defer { self.stepID = outer }
         self.stepID = step["id"]?.scalar
-        let actions = Action.all(in: step)
+        let actions = self.vocabulary.actions(in: step)
         if actions.count == 1 { return self.check(step, has: actions[0].fields, "beside '\(actions[0].name)'") }
-        let names = Vocabulary.actions.map(\.name)
+        let names = self.vocabulary.actions.map(\.name)
         var advice = actions.isEmpty ? "Use one of \(names.joined(separator: ", "))." : "Make a step of each."
         if actions.isEmpty {
-            let known = Set(Vocabulary.actions.flatMap(\.fields).map(\.name))
+            let known = Set(self.vocabulary.actions.flatMap(\.fields).map(\.name))
             let strange = (step.entries ?? []).map(\.name).filter { !known.contains($0) && $0 != "name" }
             if let word = strange.first, let hint = self.hint(forKey: word, among: names) { advice = hint }
         }

@@ -1,3 +1,5 @@
+import JobSchema
+
 /// Bounds on a bundle, so that a hostile file costs neither time nor memory.
 enum BundleLimits {
     static let fileBytes = 256 << 10
@@ -18,17 +20,28 @@ struct Action: Sendable {
 
     var name: String { self.field.name }
     var fields: [Field] { Vocabulary.everyStep + [self.field] + self.companions }
-
-    /// The actions among the keys of a step. It is well-formed if that is one.
-    static func all(in step: YAMLNode) -> [Action] {
-        let found = Vocabulary.actions.filter { step[$0.name] != nil }
-        // Beside another action, `steps` is its companion or a fault of its own.
-        return found.count > 1 ? found.filter { $0.name != "steps" } : found
-    }
 }
 
 /// The keys of a bundle (docs/reference/bundles.md).
-enum Vocabulary {
+struct Vocabulary: Sendable {
+    let jobs: [JobDeclaration]
+    let actions: [Action]
+    /// The keys that say how a loop reads the rows of a file: the arguments of the file job's action `rows`.
+    let rowOptions: [JobArgument]
+
+    init(jobs: [JobDeclaration]) {
+        self.jobs = jobs
+        self.rowOptions = jobs.first { $0.name == "file" }?.arguments.filter { $0.actions == ["rows"] } ?? []
+        self.actions = jobs.map(Self.action) + Self.workActions + Self.flowActions(self.rowOptions)
+    }
+
+    /// The actions among the keys of a step. It is well-formed if that is one.
+    func actions(in step: YAMLNode) -> [Action] {
+        let found = self.actions.filter { step[$0.name] != nil }
+        // Beside another action, `steps` is its companion or a fault of its own.
+        return found.count > 1 ? found.filter { $0.name != "steps" } : found
+    }
+
     static let bundle = Shape.object([
         Field("name", .pattern(.bundleName), "The id of the process that the bundle becomes.").required,
         Field("title", .text, "What people see instead of the name."),
@@ -47,9 +60,7 @@ enum Vocabulary {
         Field("else", .steps, "What is done instead if the condition does not hold."),
     ]
 
-    static let actions: [Action] = BuiltInJob.all.map(Self.action) + Self.workActions + Self.flowActions
-
-    private static func action(_ job: BuiltInJob) -> Action {
+    private static func action(_ job: JobDeclaration) -> Action {
         let runner = Field("runner", .pattern(.label), "Only runners with this label take the job.")
         return Action(field: job.field, companions: [runner, Self.retry] + Self.guards)
     }
@@ -81,7 +92,7 @@ enum Vocabulary {
         ),
     ]
 
-    private static let flowActions = [
+    private static func flowActions(_ rowOptions: [JobArgument]) -> [Action] { [
         Action(field: Field("steps", .steps, "Steps in order."), companions: Self.guards),
         Action(field: Field("parallel", .steps, "Steps at the same time. Waits for all."), companions: Self.guards),
         Action(
@@ -91,7 +102,7 @@ enum Vocabulary {
         Action(
             field: Field(
                 "each",
-                .either([.text, .list(.anything), Self.source]),
+                .either([.text, .list(.anything), Self.source(rowOptions)]),
                 "Does the steps for each item of a list, each row of a file or each file of a folder."
             ),
             companions: [
@@ -101,9 +112,9 @@ enum Vocabulary {
                 Field("collect", .anything, "What each item adds to the step's result, which is a list."),
             ] + Self.guards
         ),
-    ]
+    ] }
 
-    private static let source = Shape.object(
+    private static func source(_ rowOptions: [JobArgument]) -> Shape { .object(
         [
             Field("rowsOf", .text, "The path of a file with rows.", group: "source"),
             Field("filesIn", .text, "The path of a folder.", group: "source"),
@@ -111,8 +122,8 @@ enum Vocabulary {
             Field("runner", .pattern(.label), "Only runners with this label read it."), Self.retry,
             Field("timeout", .duration, "Of one attempt to read it."),
         ]
-            + Compiler.rowOptions.map { Field($0, .anything, "With rowsOf: as for the job 'transform'.") }
-    )
+            + rowOptions.map { Field($0.name, .anything, "With rowsOf. " + $0.summary) }
+    ) }
 
     private static let guards = [
         Self.timeout, Self.onError, Self.finally,

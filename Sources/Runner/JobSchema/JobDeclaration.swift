@@ -1,0 +1,38 @@
+/// What a kind of built-in job is called and which arguments it takes. The runner's validation, the bundle step, the
+/// JSON Schema and the tables in `docs/reference/jobs.md` are all derived from it.
+package struct JobDeclaration: Sendable {
+    /// What a runner must allow before it takes a kind of job.
+    package enum Allowance: String, Sendable {
+        case command, host, folder
+    }
+
+    /// Job types are this prefix and the name of a kind.
+    package static let typePrefix = "thalweg:"
+
+    package let name: String
+    package let summary: String
+    package let needs: Allowance?
+    /// The argument that a bundle step sets when its whole value is a text, and when it is a list.
+    package let shorthand: (text: String?, list: String?)
+    package let arguments: [JobArgument]
+
+    package init(
+        _ name: String,
+        _ summary: String,
+        needs: Allowance? = nil,
+        shorthand: (text: String?, list: String?) = (nil, nil),
+        arguments: [JobArgument]
+    ) {
+        self.name = name
+        self.summary = summary
+        self.needs = needs
+        self.shorthand = shorthand
+        self.arguments = arguments
+    }
+
+    /// The arguments that users may write.
+    package var publicArguments: [JobArgument] {
+        let hidden = arguments.flatMap(\.internalWords)
+        return arguments.filter { $0.actions.isEmpty || !$0.actions.allSatisfy(hidden.contains) }
+    }
+}

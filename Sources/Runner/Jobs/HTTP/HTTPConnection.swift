@@ -1,0 +1,51 @@
+import JSON
+import JobKit
+
+/// A base URL and a way to log in.
+enum HTTPConnection: ConnectionType {
+    static let name = "http"
+    static let summary = """
+        the setting url, and auth: none, basic (user; secret password), bearer (secret token), header (header; secret \
+        token) or oauth2 (tokenUrl, clientId, scope; secret clientSecret).
+        """
+
+    /// What each way of logging in needs, and what it may have.
+    private static let logins: KeyValuePairs<String, (settings: [String], secrets: [String], optional: [String])> = [
+        "none": ([], [], []), "basic": (["user"], ["password"], []), "bearer": ([], ["token"], []),
+        "header": (["header"], ["token"], []), "oauth2": (["tokenUrl", "clientId"], ["clientSecret"], ["scope"]),
+    ]
+
+    static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
+        let way = settings["auth"]?.stringValue ?? "none"
+        guard let login = logins.first(where: { $0.key == way })?.value else {
+            return "Expected one of \(logins.map(\.key).joined(separator: ", ")) for the setting 'auth'"
+        }
+        let needed = ["url"] + login.settings
+        if let missing = needed.first(where: { settings[$0] == nil }) {
+            return "Expected the setting '\(missing)', but got none"
+        }
+        let known = needed + login.optional + ["auth", "testPath"]
+        if let other = settings.keys.first(where: { !known.contains($0) }) {
+            return "Expected only the settings \(known.joined(separator: ", ")), but got '\(other)'"
+        }
+        guard secrets.keys == login.secrets else {
+            let expected = login.secrets.first.map { "the secret '\($0)' and no other" } ?? "no secret"
+            return "Expected \(expected) where the setting 'auth' is '\(way)'"
+        }
+        for name in ["url", "tokenUrl"] {
+            guard let url = settings[name]?.stringValue else { continue }
+            let authority = url.split(separator: "/").dropFirst().first
+            guard url.hasPrefix("https://") || url.hasPrefix("http://"), authority?.contains("@") == false else {
+                return "Expected an address like https://api.example.com/v1, without a login, for '\(name)'"
+            }
+        }
+        return nil
+    }
+
+    static func test(_ context: JobContext) async throws -> (works: Bool, detail: String) {
+        let path = context.attempt.connection?.settings["testPath"] ?? ""
+        let with = try JobArguments(JSONValue(members: ["url": .string(path)]), declared: HTTPJob.declaration.arguments)
+        let status = try await HTTPJob(with, context).probe()
+        return ((200..<300).contains(status), "GET was answered with \(status)")
+    }
+}

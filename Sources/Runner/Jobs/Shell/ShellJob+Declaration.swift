@@ -1,0 +1,44 @@
+import JSON
+import JobKit
+import JobSchema
+import ProcessKit
+
+extension ShellJob: BuiltInJob {
+    static let declaration = JobDeclaration(
+        "shell",
+        "Runs a script (a text) or a program with its arguments (a list).",
+        needs: .command,
+        shorthand: ("script", "command"),
+        arguments: [
+            JobArgument(
+                "command", .list(.scalar),
+                "The program and its arguments. No shell is added, so values stay literal unless the program is a shell."
+            ).oneOf("program"),
+            JobArgument("script", .script, "A script for `/bin/sh -c`. The runner must allow `/bin/sh`.").oneOf("program"),
+            JobArgument("arguments", .list(.scalar), "With `script`: `$1`, `$2` and so on. Pass values this way, or in `env`."),
+            JobArgument("input", .any, "Standard input: a string as is, anything else as JSON."),
+            JobArgument("env", .map(.scalar), "Environment variables. Unless the runner allows `/bin/sh`, their names must begin with `JOB_`."),
+            JobArgument("directory", .text, "The working directory, instead of a temporary one: an allowed folder, or any if `/bin/sh` is allowed."),
+            JobArgument("output", .words(["text", "lines", "json", "none"]), "How to parse standard output. `text` is the first 64 KiB, without the last line feed.", default: .string("text")),
+            JobArgument(
+                "exitCodes", .map(.words(["ok", "warn", "skip", "retry", "fail"])),
+                "By exit code: `retry` fails the job, `fail` is final, the others complete it. "
+                    + "Unless listed, 0 is `ok` and any other code is `retry`."
+            ).checkedOnlyAtRunTime,
+            JobArgument("limits", .object(limitMembers), "Limits for each process.").checkedOnlyAtRunTime,
+            JobArgument("connection", .connection, "Each of its settings and secrets becomes a variable: `password` is `CONNECTION_PASSWORD`."),
+        ]
+    )
+
+    private static let limitMembers = [
+        JobArgument("memoryMegabytes", .integer(1...1 << 30), "Address space."),
+        JobArgument("cpuSeconds", .integer(1...1 << 30), "CPU time."),
+        JobArgument("fileMegabytes", .integer(1...1 << 30), "The size of a file that it writes."),
+        JobArgument("openFiles", .integer(1...1 << 30), "Open file descriptors."),
+    ]
+
+    static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
+        let commands = AllowedCommands(context.allowances.commands)
+        return try await onOwnThread { try ShellJob(with, commands, context.folders).run(context.attempt) }
+    }
+}
