@@ -3,6 +3,7 @@ import BuiltInJobs
 import CommandLineClient
 import FEEL
 import JSON
+import JobKit
 import ProcessKit
 import Synchronization
 

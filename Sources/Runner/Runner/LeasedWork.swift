@@ -2,6 +2,7 @@ import BuiltInJobs
 import CommandLineClient
 import Foundation
 import JSON
+import JobKit
 import ProcessKit
 
 /// One attempt at a built-in job: does the work while it keeps the lease, watches the time and sends the log.
@@ -107,27 +108,13 @@ struct LeasedWork: JobWork {
 
     private func perform(_ job: ActivatedJob, _ attempt: Attempt, timeout: Duration) async -> Ending {
         let with = job.variables.member("with") ?? .null
-        let cluster = ClusterJobs(connection: self.connection, job: job, attempt: attempt)
+        let cluster = ClusterAccess(connection: self.connection, job: job, attempt: attempt, timeout: timeout)
         do {
             try attempt.check()
-            let result: JSONValue
-            switch self.kind {
-            case "message": result = try await cluster.publish(with)
-            case "start": result = try await cluster.start(with)
-            case "alarm": result = try await cluster.alarm(with)
-            case "object": result = try await ObjectJob(with, cluster, files: self.jobs.files).run()
-            case "lock":
-                guard let lock = try await cluster.lock(with, timeout: timeout) else {
-                    return .outcome(.released(after: .seconds(1), reason: "the lock is taken"))
-                }
-                result = lock
-            default:
-                if ["shell", "http"].contains(self.kind), with.member("connection") != nil {
-                    attempt.use(try await cluster.namedConnection())
-                }
-                result = try await self.jobs.perform(self.kind, with: with, attempt)
-            }
+            let result = try await self.jobs.perform(self.kind, with: with, attempt, cluster: cluster)
             return .outcome(.completed(variables: JSONValue(members: ["result": result])))
+        } catch let postponed as JobPostponed {
+            return .outcome(.released(after: postponed.delay, reason: postponed.reason))
         } catch {
             // Work that fails for lack of a lease has not failed.
             guard Attempt.now < attempt.leaseEnd else { return Self.leaseOver }

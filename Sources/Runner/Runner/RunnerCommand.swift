@@ -1,11 +1,13 @@
 package import ArgumentParser
+import BuiltInJobs
+import JobSchema
 import Node
 
 /// Does built-in jobs, as a client of any cluster.
 package struct RunnerCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "runner",
-        abstract: "Do built-in jobs: shell, http, file, transform, message, start, alarm and lock.",
+        abstract: "Run built-in jobs: " + BuiltInJobs.declarations.map(\.name).joined(separator: ", ") + ".",
         discussion: """
             Whoever may deploy a process can make a runner do all that it allows, as the user that it runs as. It \
             takes shell, HTTP and file jobs only if you allow a command, a host or a folder. See docs/runners.md.

@@ -2,6 +2,8 @@ import ArgumentParser
 import BuiltInJobs
 import CommandLineClient
 import JSON
+import JobKit
+import JobSchema
 import NIOSSL
 
 /// What a runner takes, and what it lets jobs do.
@@ -60,13 +62,9 @@ package struct RunnerSettings: Sendable {
         return allowances
     }
 
-    /// A runner leaves a kind to others if it could only refuse it.
-    var kinds: [String] {
-        [("shell", self.commands), ("http", self.hosts), ("file", self.folders)].filter { !$0.1.isEmpty }.map(\.0)
-            + ["transform", "message", "start", "alarm", "lock", "object"]
-    }
+    var kinds: [String] { BuiltInJobs.names(allowedBy: self.allowances) }
 
-    func jobTypes(of kind: String) -> [String] { ([""] + self.labels.map { "@\($0)" }).map { "thalweg:\(kind)\($0)" } }
+    func jobTypes(of kind: String) -> [String] { ([""] + self.labels.map { "@\($0)" }).map { JobDeclaration.typePrefix + kind + $0 } }
 
     /// All that it asks for.
     package var jobTypes: [String] { self.kinds.flatMap(self.jobTypes(of:)) }

@@ -1,3 +1,4 @@
+import BuiltInJobs
 import Bundles
 import Foundation
 import Testing
@@ -20,7 +21,7 @@ import Testing
     }
 
     private func model(_ text: String) throws -> [UInt8] {
-        try CompiledBundle.compile(Array(text.utf8), fileName: "a.bundle.yaml").model
+        try CompiledBundle.compile(Array(text.utf8), fileName: "a.bundle.yaml", jobs: BuiltInJobs.declarations).model
     }
 
     @Test func `a model gives back its file byte for byte`() throws {
@@ -31,9 +32,13 @@ import Testing
     }
 
     @Test func `the published schema is the one that the program has`() throws {
-        let published = try Self.text("reference/bundle.schema.json")
+        let schema = BundleSchema.text(jobs: BuiltInJobs.declarations)
+        if ProcessInfo.processInfo.environment["THALWEG_REWRITE_GOLDEN"] == "1" {
+            try Data(schema).write(to: Self.docs.appending(path: "reference/bundle.schema.json"))
+        }
 
-        #expect(Array(published.utf8) == BundleSchema.text, "thalweg bundle schema > docs/reference/bundle.schema.json")
+        let isCurrent = Array(try Self.text("reference/bundle.schema.json").utf8) == schema
+        #expect(isCurrent, "Run this test with THALWEG_REWRITE_GOLDEN=1")
     }
 
     @Test func `every example compiles, to the same bytes each time`() throws {

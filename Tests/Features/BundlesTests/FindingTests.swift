@@ -1,4 +1,5 @@
 import BPMNParsing
+import BuiltInJobs
 import Bundles
 import Testing
 
@@ -6,7 +7,7 @@ import Testing
 @Suite struct FindingTests {
     private func findings(_ bytes: [UInt8]) -> [ValidationFinding] {
         do {
-            _ = try CompiledBundle.compile(bytes, fileName: "a.bundle.yaml")
+            _ = try CompiledBundle.compile(bytes, fileName: "a.bundle.yaml", jobs: BuiltInJobs.declarations)
             return []
         } catch {
             return error.findings

@@ -4,6 +4,7 @@ import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
+@testable import JobKit
 
 @Suite(.timeLimit(.minutes(2))) struct FileJobTests {
     @Test func `a file is written, hashed, copied, moved, listed, read and deleted`() async throws {

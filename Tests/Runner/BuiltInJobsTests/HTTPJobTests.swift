@@ -4,6 +4,7 @@ import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
+@testable import JobKit
 
 /// Against `shop.py`.
 @Suite(.timeLimit(.minutes(2))) struct HTTPJobTests {

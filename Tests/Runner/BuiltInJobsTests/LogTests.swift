@@ -3,6 +3,7 @@ import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
+@testable import JobKit
 
 @Suite struct LogTests {
     @Test(

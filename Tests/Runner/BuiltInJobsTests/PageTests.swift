@@ -3,6 +3,7 @@ import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
+@testable import JobKit
 
 /// The pages that loops over rows and files are made of.
 @Suite struct PageTests {

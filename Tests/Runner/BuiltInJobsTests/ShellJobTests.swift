@@ -4,6 +4,7 @@ import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
+@testable import JobKit
 
 @Suite(.timeLimit(.minutes(2))) struct ShellJobTests {
     /// Leaves the job's process group, its session and its parent, and takes no SIGTERM.

@@ -3,10 +3,11 @@ import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
+@testable import JobKit
 
 @Suite(.timeLimit(.minutes(2))) struct TransformJobTests {
     private static func rows(_ text: String, _ format: String, pieces size: Int) throws -> String {
-        var reader = try RowFormat(JobArguments(JSONParser.parse(format), names: nil)).makeReader()
+        var reader = try RowFormat(JobArguments(JSONParser.parse(format), declared: RowFormat.arguments)).makeReader()
         let bytes = Array(text.utf8)
         let pieces = stride(from: 0, to: bytes.count, by: size).map { Array(bytes[$0...].prefix(size)) }
         return JSONValue.array(
@@ -135,7 +136,7 @@ import Testing
 
             let result = try await bench.run("transform", #"{"from":{"file":"a.csv"},"to":{"file":"b.json"}}"#)
 
-            #expect(result.integer("written") == 30_000 && result.integer("bytes") ?? 0 > BuiltInJobs.resultBytes)
+            #expect(result.integer("written") == 30_000 && result.integer("bytes") ?? 0 > JobLimits.resultBytes)
             #expect(try await bench.failure("transform", #"{"from":{"file":"a.csv"}}"#).code == "TOO_LARGE")
         }
     }

@@ -3,6 +3,7 @@ import ProcessKit
 import Testing
 
 @testable import BuiltInJobs
+@testable import JobKit
 
 /// Built-in jobs with a folder of their own, and one beside it that they may not touch.
 struct Workbench {

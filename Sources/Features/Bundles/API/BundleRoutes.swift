@@ -1,6 +1,7 @@
 import Authentication
 import BPMNModel
 import BPMNParsing
+import BuiltInJobs
 import Bundles
 import Gateway
 import HTTPAPI
@@ -18,7 +19,7 @@ package enum BundleRoutes {
             needs: .open,
             answers: [.other("application/schema+json")]
         ) { _ in
-            Response.bytes(BundleSchema.text, contentType: "application/schema+json")
+            Response.bytes(schema, contentType: "application/schema+json")
         },
         Route(
             .GET,
@@ -31,6 +32,7 @@ package enum BundleRoutes {
         ),
     ]
 
+    private static let schema = BundleSchema.text(jobs: BuiltInJobs.declarations)
     /// Bundles whose findings one answer tells.
     private static let refusalLimit = 10
     /// A large bundle takes long, and must not hold up the connections that share a thread with its own.
@@ -52,7 +54,7 @@ package enum BundleRoutes {
         var bytes = 0
         for (place, resource) in resources.enumerated() where BundleFile.isNamed(resource.name) {
             do {
-                resources[place].content = try CompiledBundle.compile(resource.content, fileName: resource.name).model
+                resources[place].content = try CompiledBundle.compile(resource.content, fileName: resource.name, jobs: BuiltInJobs.declarations).model
                 bytes += resources[place].content.count
             } catch {
                 refusals.append(error.description)

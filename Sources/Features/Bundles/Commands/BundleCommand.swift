@@ -1,6 +1,7 @@
 import ArgumentParser
 import BPMNModel
 import BPMNParsing
+import BuiltInJobs
 import Bundles
 import CommandLineClient
 import JSON
@@ -34,7 +35,7 @@ struct BundleCommand: AsyncParsableCommand {
     static func compile(_ path: String) throws(ClientFailure) -> CompiledBundle {
         let file = try Self.read(path)
         do {
-            return try CompiledBundle.compile(file, fileName: path)
+            return try CompiledBundle.compile(file, fileName: path, jobs: BuiltInJobs.declarations)
         } catch {
             throw .refused(error.description)
         }
@@ -132,5 +133,5 @@ struct BundleSchemaCommand: ParsableCommand {
             """
     )
 
-    func run() throws { try ClientCommands.readingFiles(isJSON: false) { try BundleCommand.print(BundleSchema.text) } }
+    func run() throws { try ClientCommands.readingFiles(isJSON: false) { try BundleCommand.print(BundleSchema.text(jobs: BuiltInJobs.declarations)) } }
 }

@@ -1,6 +1,7 @@
 package import ArgumentParser
 import BPMNModel
 import BPMNParsing
+import BuiltInJobs
 import Bundles
 import CommandLineClient
 import JSON
@@ -50,7 +51,7 @@ package struct LintCommand: ParsableCommand {
     static func lines(for content: [UInt8], of file: String, isJSON: Bool) -> [String] {
         do {
             if BundleFile.isNamed(file) {
-                _ = try CompiledBundle.compile(content, fileName: file)
+                _ = try CompiledBundle.compile(content, fileName: file, jobs: BuiltInJobs.declarations)
             } else {
                 _ = try BPMNParser.parse(content, resourceName: file)
             }

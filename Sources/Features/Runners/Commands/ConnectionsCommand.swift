@@ -1,6 +1,8 @@
 import ArgumentParser
+import BuiltInJobs
 import CommandLineClient
 import JSON
+import JobKit
 import ProcessKit
 
 /// `connections`: how built-in jobs reach other systems.
@@ -69,9 +71,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create a connection, or replace all of it.",
             discussion: """
-                One of type http has the setting url, and auth: none, basic (user; secret password), bearer (secret \
-                token), header (header; secret token) or oauth2 (tokenUrl, clientId, scope; secret clientSecret). One \
-                of type plain has any settings and secrets, for shell jobs.
+                \(BuiltInJobs.connectionTypes.map { "Type \($0.name) has \($0.summary)" }.joined(separator: "\n"))
 
                 Examples:
                   thalweg connections set shop --setting url=https://shop.example.com/api --setting auth=bearer \
@@ -83,7 +83,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
         @Argument(help: "The name by which jobs know it.")
         var name: String
 
-        @Option(help: "http or plain.")
+        @Option(help: "One of the types above.")
         var type = "http"
 
         @Option(help: ArgumentHelp("What is no secret; repeatable.", valueName: "name=value"))

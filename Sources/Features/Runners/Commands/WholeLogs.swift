@@ -1,7 +1,7 @@
-import BuiltInJobs
 import CommandLineClient
 import Compression
 import JSON
+import JobKit
 import ProcessKit
 
 /// Fetches the logs that are longer than what is replicated, a MiB at a time, and shows or searches them here.

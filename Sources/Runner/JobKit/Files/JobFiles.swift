@@ -8,8 +8,10 @@ package struct JobFiles: Sendable {
 
         /// Blocks.
         package func write(_ bytes: [UInt8]) throws { try draft.write(bytes) }
-        /// Blocks.
-        package func commit(overwrites: Bool) throws { try draft.commit(overwrites: overwrites) }
+
+        package func commit(overwrites: Bool) async throws {
+            _ = try await onOwnThread { try draft.commit(overwrites: overwrites) }
+        }
     }
 
     let folders: AllowedFolders

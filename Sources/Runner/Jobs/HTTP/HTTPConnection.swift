@@ -1,5 +1,6 @@
 import JSON
 import JobKit
+import JobSchema
 
 /// A base URL and a way to log in.
 enum HTTPConnection: ConnectionType {

@@ -1,36 +1,23 @@
-import BuiltInJobs
 import CommandLineClient
 import JSON
-import ProcessKit
+import JobKit
 import Synchronization
-
-extension JobFailure: LocalFailure {}
 
 /// The built-in job `thalweg:object`. Whatever it is told, it stays in the tenant of its job.
 struct ObjectJob {
-    private static let resultBytes = 2 << 20
-    private static let arguments = [
-        "put": "name value text path contentType metadata timeToLive ifMatch overwrite",
-        "get": "name version document saveTo overwrite", "query": "filter sort limit",
-        "delete": "name version document ifMatch",
-    ]
-
     private let action: String
     private let with: JobArguments
-    private let cluster: ClusterJobs
+    private let cluster: ClusterAccess
     private let files: JobFiles
     private var address: ObjectAddress
     /// Of the version that a reference stands for.
     private var contentHash: String?
 
-    init(_ value: JSONValue, _ cluster: ClusterJobs, files: JobFiles) throws {
-        let all = try JobArguments(value, names: nil)
-        _ = try all.required("action")
-        self.action = try all.word("action", of: "put", "get", "query", "delete")
-        self.with = try JobArguments(value, names: "action collection \(Self.arguments[self.action] ?? "")")
+    init(_ with: JobArguments, _ cluster: ClusterAccess, files: JobFiles) throws {
+        (self.action, self.with) = (try with.word("action"), with)
         (self.cluster, self.files) = (cluster, files)
         self.address = ObjectAddress(collection: "", tenantID: cluster.job.tenantID)
-        if let document = try self.with.object("document", names: nil) {
+        if let document = try self.with.object("document") {
             let store = try document.required("storeId").split(separator: "@", omittingEmptySubsequences: false)
             guard store.dropFirst().allSatisfy({ $0 == cluster.job.tenantID }) else {
                 throw JobFailure.invalid("Expected a document of the job's tenant, but got one of another")
@@ -54,7 +41,7 @@ struct ObjectJob {
                 case "query": try await self.query()
                 default: try await self.delete()
                 }
-            guard result.serialized().count <= Self.resultBytes else { throw Self.tooLarge }
+            guard result.serialized().count <= JobLimits.resultBytes else { throw Self.tooLarge }
             return result
         } catch let failure as ClientFailure {
             let codes = [404: "NOT_FOUND", 412: "CONFLICT", 507: "DISK_FULL"]
@@ -72,16 +59,8 @@ struct ObjectJob {
         isFinal: true
     )
 
-    private var overwrites: Bool {
-        get throws {
-            guard let given = self.with["overwrite"] else { return true }
-            guard let flag = given.boolValue else { throw self.with.mismatch("overwrite", expected: "true or false") }
-            return flag
-        }
-    }
-
     private var version: String? {
-        get throws { try self.with.integer("version", in: 1...Int.max).map { String($0) } }
+        get throws { try self.with.integer("version").map { String($0) } }
     }
 
     private func put() async throws -> JSONValue {
@@ -95,12 +74,12 @@ struct ObjectJob {
             contentType: try self.with.text("contentType") ?? usual,
             metadata: self.with["metadata"],
             ifMatch: try self.with.scalar("ifMatch"),
-            overwrites: try self.overwrites
+            overwrites: try self.with.flag("overwrite")
         )
         var request = self.address.request(
             .put,
             query: [
-                "timeToLive": try ClusterJobs.duration("timeToLive", in: self.with).map { "\($0.wholeMilliseconds)" },
+                "timeToLive": try self.with.duration("timeToLive").map { "\($0.wholeMilliseconds)" },
                 "fileName": path?.split(separator: "/").last.map(String.init), "processDefinitionId": job.processID,
                 "processInstanceKey": job.processInstanceKey,
             ]
@@ -142,13 +121,13 @@ struct ObjectJob {
         )
         let request = self.address.request(.get, query: ["version": object.digits("version")])
         if let path = try self.with.text("saveTo") {
-            let (draft, overwrites) = (try await self.files.draft(path, self.cluster.attempt), try self.overwrites)
+            let (draft, overwrites) = (try await self.files.draft(path, self.cluster.attempt), try self.with.flag("overwrite"))
             try await transfer.get(request, fields: fields) { try draft.write($0) }
-            try await onOwnThread { try draft.commit(overwrites: overwrites) }
+            try await draft.commit(overwrites: overwrites)
             result.set("path", .string(path))
             return .object(result)
         }
-        guard object.member("size")?.integerValue ?? 0 <= Self.resultBytes else { throw Self.tooLarge }
+        guard object.member("size")?.integerValue ?? 0 <= JobLimits.resultBytes else { throw Self.tooLarge }
         let content = Mutex<[UInt8]>([])
         try await transfer.get(request, fields: fields) { piece in content.withLock { $0 += piece } }
         let (bytes, type) = (content.withLock { $0 }, object.text("contentType").prefix { $0 != ";" })
@@ -163,7 +142,7 @@ struct ObjectJob {
     private func query() async throws -> JSONValue {
         var body = JSONFields()
         (body["filter"], body["sort"]) = (self.with["filter"], self.with["sort"])
-        body["page"] = JSONValue(members: ["limit": .integer(try self.with.integer("limit", in: 1...10_000) ?? 100)])
+        body["page"] = JSONValue(members: ["limit": .integer(try self.with.requiredInteger("limit"))])
         let page = try SearchPage(
             await self.cluster.connection.send(self.address.request(.post, "/search", body: body))
         )

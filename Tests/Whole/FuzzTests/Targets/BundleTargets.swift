@@ -1,4 +1,5 @@
 import BPMNParsing
+import BuiltInJobs
 import Bundles
 
 /// Bundles, and the YAML around them.
@@ -18,9 +19,9 @@ extension FuzzTarget {
         ],
         run: { input in
             do throws(BPMNError) {
-                let bundle = try CompiledBundle.compile(input, fileName: "a.bundle.yaml")
+                let bundle = try CompiledBundle.compile(input, fileName: "a.bundle.yaml", jobs: BuiltInJobs.declarations)
                 guard CompiledBundle.source(in: bundle.model) == input else { return "a model with another source" }
-                let again = try? CompiledBundle.compile(input, fileName: "a.bundle.yaml")
+                let again = try? CompiledBundle.compile(input, fileName: "a.bundle.yaml", jobs: BuiltInJobs.declarations)
                 return again == bundle ? nil : "two models of one file"
             } catch {
                 // Faults of a model's XML or structure are the compiler's, not the author's.

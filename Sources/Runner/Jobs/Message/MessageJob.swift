@@ -1,0 +1,31 @@
+import CommandLineClient
+import JSON
+import JobKit
+import JobSchema
+
+/// `thalweg:message`.
+enum MessageJob: BuiltInJob {
+    static let declaration = JobDeclaration(
+        "message",
+        "Publishes a message.",
+        shorthand: ("name", nil),
+        arguments: [
+            JobArgument("name", .text, "The message's name.").required,
+            JobArgument("correlationKey", .scalar, "Empty unless given."),
+            JobArgument("variables", .any, "The message's variables, as an object."),
+            JobArgument("timeToLive", .duration, "Without it, only instances that are already waiting receive it."),
+        ]
+    )
+
+    static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
+        let request = APIRequest.publish(
+            name: try with.required("name"),
+            correlationKey: try with.scalar("correlationKey") ?? "",
+            variables: with["variables"],
+            timeToLive: try with.duration("timeToLive") ?? .zero,
+            messageID: nil
+        )
+        let key = try await context.cluster.sendOnce(request).text("messageKey")
+        return JSONValue(members: ["messageKey": .string(key)])
+    }
+}
