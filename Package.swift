@@ -289,21 +289,33 @@ let targets: [Target] = [
 
     // MARK: Runner
 
-    .library(
-        "Runner/BuiltInJobs",
-        uses: [
-            "CExpat", "CJobs", "Compression", "FEEL", "Hashing", "JSON", "ProcessKit", httpClient, nioCore, nioHTTP1,
-            nioSSL,
-        ]
-    ),
     .clang("Runner/CJobs"),
     .library(
+        "Runner/JobKit",
+        uses: [
+            "BPMNModel", "CJobs", "CommandLineClient", "Compression", "FEEL", "Hashing", "JobSchema", "JSON",
+            "ProcessKit",
+        ]
+    ),
+    .library(
+        "Runner/Jobs",
+        named: "BuiltInJobs",
+        uses: [
+            "CExpat", "CJobs", "CommandLineClient", "FEEL", "Hashing", "JobKit", "JobSchema", "JSON", "ProcessKit",
+            httpClient, nioCore, nioHTTP1, nioSSL,
+        ]
+    ),
+    .library("Runner/JobSchema", uses: ["JSON"]),
+    .library(
         "Runner/Runner",
-        uses: ["BuiltInJobs", "CommandLineClient", "FEEL", "JSON", "Node", "ProcessKit", argumentParser, nioSSL]
+        uses: [
+            "BuiltInJobs", "CommandLineClient", "FEEL", "JobKit", "JobSchema", "JSON", "Node", "ProcessKit",
+            argumentParser, nioSSL,
+        ]
     ),
     .tests(
         "Runner/BuiltInJobsTests",
-        uses: ["BuiltInJobs", "Compression", "JSON", "ProcessKit"],
+        uses: ["BuiltInJobs", "Compression", "JobKit", "JobSchema", "JSON", "ProcessKit"],
         exclude: ["shop.py"]
     ),
 
@@ -345,20 +357,23 @@ let targets: [Target] = [
         "Features/Bundles",
         named: "BundlesFeature",
         uses: [
-            "Authentication", "BPMNModel", "BPMNParsing", "Bundles", "BundlesCommands", "CommandLineClient",
-            "FeatureKit", "Gateway", "HTTPAPI", "ProcessEngine", nioHTTP1,
+            "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
+            "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI", "ProcessEngine", nioHTTP1,
         ]
     ),
     .library(
         "Features/Bundles/Commands",
         named: "BundlesCommands",
         .cold,
-        uses: ["BPMNModel", "BPMNParsing", "Bundles", "CommandLineClient", "JSON", "ProcessesCommands", argumentParser]
+        uses: [
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "JSON", "ProcessesCommands",
+            argumentParser,
+        ]
     ),
     .library(
         "Features/Bundles/Model",
         named: "Bundles",
-        uses: ["BPMNModel", "BPMNParsing", "FEEL", "JSON", "Suggestions", yams]
+        uses: ["BPMNModel", "BPMNParsing", "FEEL", "JobSchema", "JSON", "Suggestions", yams]
     ),
     .library(
         "Features/ClusterAdmin",
@@ -442,8 +457,8 @@ let targets: [Target] = [
         named: "ProcessesCommands",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "Bundles", "CommandLineClient", "JSON", argumentParser, subprocess,
-            systemPackage,
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "JSON", argumentParser,
+            subprocess, systemPackage,
         ]
     ),
     .clang("Features/Processes/Console", named: "CProcessesConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
@@ -457,16 +472,18 @@ let targets: [Target] = [
         "Features/Runners",
         named: "RunnersFeature",
         uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "CommandLineClient", "FeatureKit", "Gateway", "Health",
-            "HTTPAPI", "Identifiers", "JSON", "Outcomes", "ProcessEngine", "Runners", "RunnersCommands", "StateMachine",
-            nioHTTP1,
+            "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "CommandLineClient", "FeatureKit", "Gateway",
+            "Health", "HTTPAPI", "Identifiers", "JobKit", "JSON", "Outcomes", "ProcessEngine", "Runners",
+            "RunnersCommands", "StateMachine", nioHTTP1,
         ]
     ),
     .library(
         "Features/Runners/Commands",
         named: "RunnersCommands",
         .cold,
-        uses: ["BuiltInJobs", "CommandLineClient", "Compression", "JSON", "ProcessKit", "Runner", argumentParser]
+        uses: [
+            "BuiltInJobs", "CommandLineClient", "Compression", "JobKit", "JSON", "ProcessKit", "Runner", argumentParser,
+        ]
     ),
     .library(
         "Features/Runners/Model",
@@ -497,7 +514,7 @@ let targets: [Target] = [
         uses: ["BPMNModel", "FEEL", "Hashing", "Identifiers", "JSON", "Records", "StateMachine"]
     ),
     .tests("Features/BPMNParsingTests", uses: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
-    .tests("Features/BundlesTests", uses: ["BPMNParsing", "Bundles"]),
+    .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles"]),
     .tests("Features/ChannelsTests", uses: ["Channels", "Health"]),
     .tests(
         "Features/HealthTests",
@@ -514,9 +531,9 @@ let targets: [Target] = [
     .tests(
         "Features/ProcessEngineTests",
         uses: [
-            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterState", "FEEL", "Identifiers",
-            "Identity", "InstalledModules", "Objects", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules",
-            "SQLite", "StateMachine", "StateStore",
+            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "FEEL",
+            "Identifiers", "Identity", "InstalledModules", "Objects", "ProcessEngine", "Randomness", "Records",
+            "Runners", "Schedules", "SQLite", "StateMachine", "StateStore",
         ],
         exclude: ["Golden", "Models"]
     ),
@@ -610,8 +627,8 @@ let targets: [Target] = [
         uses: [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
             "Checksum", "ClusterTransport", "Compression", "FEEL", "Health", "HTTPAPI", "Identifiers", "Identity",
-            "InstalledModules", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore",
-            "SQLite", "StateMachine", "StateStore", swiftProtobuf,
+            "InstalledModules", "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
+            "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
         ],
         exclude: ["Findings"]
     ),

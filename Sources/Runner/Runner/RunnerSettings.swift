@@ -64,7 +64,9 @@ package struct RunnerSettings: Sendable {
 
     var kinds: [String] { BuiltInJobs.names(allowedBy: self.allowances) }
 
-    func jobTypes(of kind: String) -> [String] { ([""] + self.labels.map { "@\($0)" }).map { JobDeclaration.typePrefix + kind + $0 } }
+    func jobTypes(of kind: String) -> [String] {
+        ([""] + self.labels.map { "@\($0)" }).map { JobDeclaration.typePrefix + kind + $0 }
+    }
 
     /// All that it asks for.
     package var jobTypes: [String] { self.kinds.flatMap(self.jobTypes(of:)) }

@@ -9,7 +9,11 @@ import Testing
 extension EngineHarness {
     @discardableResult
     func deploy(bundle text: String) throws -> Answer.Deployment {
-        let bundle = try CompiledBundle.compile(Array(text.utf8), fileName: "test.bundle.yaml", jobs: BuiltInJobs.declarations)
+        let bundle = try CompiledBundle.compile(
+            Array(text.utf8),
+            fileName: "test.bundle.yaml",
+            jobs: BuiltInJobs.declarations
+        )
         return try deploy([DeploymentResource(name: "\(bundle.name).bundle.yaml", content: bundle.model)])
     }
 

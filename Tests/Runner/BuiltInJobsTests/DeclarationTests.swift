@@ -111,7 +111,8 @@ import Testing
         case .scalar: "string or number"
         case .boolean: "boolean"
         case .integer(let range):
-            range.upperBound >= 1 << 30 ? "integer from \(range.lowerBound)" : "\(range.lowerBound) to \(range.upperBound)"
+            range.upperBound >= 1 << 30
+                ? "integer from \(range.lowerBound)" : "\(range.lowerBound) to \(range.upperBound)"
         case .duration: "duration"
         case .words(let words): list(words, ", ")
         case .expression: "FEEL, as a string"

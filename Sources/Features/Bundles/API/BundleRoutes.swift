@@ -54,7 +54,11 @@ package enum BundleRoutes {
         var bytes = 0
         for (place, resource) in resources.enumerated() where BundleFile.isNamed(resource.name) {
             do {
-                resources[place].content = try CompiledBundle.compile(resource.content, fileName: resource.name, jobs: BuiltInJobs.declarations).model
+                resources[place].content = try CompiledBundle.compile(
+                    resource.content,
+                    fileName: resource.name,
+                    jobs: BuiltInJobs.declarations
+                ).model
                 bytes += resources[place].content.count
             } catch {
                 refusals.append(error.description)

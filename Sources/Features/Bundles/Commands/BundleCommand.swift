@@ -133,5 +133,9 @@ struct BundleSchemaCommand: ParsableCommand {
             """
     )
 
-    func run() throws { try ClientCommands.readingFiles(isJSON: false) { try BundleCommand.print(BundleSchema.text(jobs: BuiltInJobs.declarations)) } }
+    func run() throws {
+        try ClientCommands.readingFiles(isJSON: false) {
+            try BundleCommand.print(BundleSchema.text(jobs: BuiltInJobs.declarations))
+        }
+    }
 }

@@ -23,7 +23,9 @@ package struct CompiledBundle: Hashable, Sendable {
     ///   - fileName: for findings only.
     ///   - jobs: the built-in jobs that steps may use.
     /// - Throws: everything that is wrong with the file; broken YAML ends at its first wrong place.
-    package static func compile(_ file: [UInt8], fileName: String, jobs: [JobDeclaration]) throws(BPMNError) -> CompiledBundle {
+    package static func compile(_ file: [UInt8], fileName: String, jobs: [JobDeclaration]) throws(BPMNError)
+        -> CompiledBundle
+    {
         var compiler = Compiler(findings: Findings(fileName: fileName, vocabulary: Vocabulary(jobs: jobs)))
         let bundle = compiler.compile(file)
         if let error = compiler.findings.error { throw error }

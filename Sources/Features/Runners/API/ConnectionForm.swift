@@ -1,5 +1,5 @@
-import HTTPAPI
 import BuiltInJobs
+import HTTPAPI
 import JSON
 import JobKit
 

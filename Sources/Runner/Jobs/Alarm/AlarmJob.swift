@@ -11,12 +11,18 @@ enum AlarmJob: BuiltInJob {
         shorthand: ("name", nil),
         arguments: [
             JobArgument(
-                "name", .text,
+                "name",
+                .text,
                 "Up to 64 letters, digits, `-` and `_`. "
                     + "The alarm's id is `process:NAME`, or `process:TENANT.NAME` outside the default tenant."
             ).required,
             JobArgument("action", .words(["raise", "clear"]), "What to do.", default: .string("raise")),
-            JobArgument("severity", .words(["info", "warning", "critical"]), "How urgent it is.", default: .string("warning")),
+            JobArgument(
+                "severity",
+                .words(["info", "warning", "critical"]),
+                "How urgent it is.",
+                default: .string("warning")
+            ),
             JobArgument("summary", .text, "A one-line description."),
         ]
     )

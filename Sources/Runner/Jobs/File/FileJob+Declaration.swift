@@ -9,18 +9,52 @@ extension FileJob: BuiltInJob {
         "Reads, writes, moves, copies, deletes, lists, hashes or archives files.",
         needs: .folder,
         arguments: [
-            JobArgument("action", .words(["read", "write", "copy", "move", "delete", "list", "hash", "archive", "extract"]), "What to do.").required.alsoInternally("rows", "files"),
+            JobArgument(
+                "action",
+                .words(["read", "write", "copy", "move", "delete", "list", "hash", "archive", "extract"]),
+                "What to do."
+            ).required.alsoInternally("rows", "files"),
             JobArgument("path", .text, "The file or folder.").oneOf("source"),
             JobArgument("paths", .list(.scalar), "Several files or folders.").oneOf("source").only(for: "archive"),
-            JobArgument("to", .text, "The target. The name of an archive ends in `.zip`, `.tar`, `.tar.gz` or `.tgz`; `extract` takes a folder.").only(for: "copy", "move", "archive", "extract"),
+            JobArgument(
+                "to",
+                .text,
+                "The target. The name of an archive ends in `.zip`, `.tar`, `.tar.gz` or `.tgz`; `extract` takes a folder."
+            ).only(for: "copy", "move", "archive", "extract"),
             JobArgument("content", .any, "A string as is, anything else as JSON.").only(for: "write"),
-            JobArgument("format", .words(["text", "lines", "json", "base64"]), "How to parse the file.", default: .string("text")).only(for: "read").checkedOnlyAtRunTime,
-            JobArgument("format", .words(["text", "base64"]), "How `content` is encoded.", default: .string("text")).only(for: "write").checkedOnlyAtRunTime,
-            JobArgument("encoding", .text, "A name that `iconv -l` lists, instead of UTF-8.").only(for: "read", "write"),
-            JobArgument("overwrite", .boolean, "Whether to replace an existing target.", default: .bool(true)).only(for: "write", "copy", "move", "archive", "extract"),
-            JobArgument("pattern", .text, "Like `*.csv`. Hidden files match only a pattern that begins with a dot.", default: .string("*")).only(for: "list", "files"),
-            JobArgument("algorithm", .words(["sha256", "sha512", "sha1", "md5"]), "The hash function.", default: .string("sha256")).only(for: "hash").checkedOnlyAtRunTime,
-            JobArgument("maxMegabytes", .integer(1...1 << 30), "The limit on the extracted size.", default: .int(1_024)).only(for: "extract"),
+            JobArgument(
+                "format",
+                .words(["text", "lines", "json", "base64"]),
+                "How to parse the file.",
+                default: .string("text")
+            ).only(for: "read").checkedOnlyAtRunTime,
+            JobArgument("format", .words(["text", "base64"]), "How `content` is encoded.", default: .string("text"))
+                .only(for: "write").checkedOnlyAtRunTime,
+            JobArgument("encoding", .text, "A name that `iconv -l` lists, instead of UTF-8.").only(
+                for: "read",
+                "write"
+            ),
+            JobArgument("overwrite", .boolean, "Whether to replace an existing target.", default: .bool(true)).only(
+                for: "write",
+                "copy",
+                "move",
+                "archive",
+                "extract"
+            ),
+            JobArgument(
+                "pattern",
+                .text,
+                "Like `*.csv`. Hidden files match only a pattern that begins with a dot.",
+                default: .string("*")
+            ).only(for: "list", "files"),
+            JobArgument(
+                "algorithm",
+                .words(["sha256", "sha512", "sha1", "md5"]),
+                "The hash function.",
+                default: .string("sha256")
+            ).only(for: "hash").checkedOnlyAtRunTime,
+            JobArgument("maxMegabytes", .integer(1...1 << 30), "The limit on the extracted size.", default: .int(1_024))
+                .only(for: "extract"),
             JobArgument("page", .object(pageMembers), "The page to read.").only(for: "rows", "files"),
         ] + (RowFormat.readingArguments + [RowRules.schemaArgument]).map { $0.only(for: "rows") }
     )
@@ -36,7 +70,10 @@ extension FileJob: BuiltInJob {
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         try await onOwnThread {
-            try FileJob(with, context.folders, context.attempt).run(zones: context.zones, context.shared(RowBookmarks.self))
+            try FileJob(with, context.folders, context.attempt).run(
+                zones: context.zones,
+                context.shared(RowBookmarks.self)
+            )
         }
     }
 }

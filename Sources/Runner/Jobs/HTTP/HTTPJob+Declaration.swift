@@ -9,27 +9,40 @@ extension HTTPJob: BuiltInJob {
         needs: .host,
         shorthand: ("url", nil),
         arguments: [
-            JobArgument("url", .text, "The address. With a connection: a path below the connection's `url`.").oneOf("address"),
-            JobArgument("connection", .connection, "A connection of the type `http`: the base URL and credentials.").oneOf("address"),
+            JobArgument("url", .text, "The address. With a connection: a path below the connection's `url`.").oneOf(
+                "address"
+            ),
+            JobArgument("connection", .connection, "A connection of the type `http`: the base URL and credentials.")
+                .oneOf("address"),
             JobArgument("method", .text, "Unless given, `GET`, or `POST` if there is a body."),
             JobArgument("query", .map(.scalar), "Query parameters."),
             JobArgument("headers", .map(.scalar), "Request headers."),
             JobArgument("body", .any, "A string as is, anything else as JSON."),
             JobArgument("accept", .list(.scalar), "Status codes other than 2xx that complete the job, like `[404]`."),
             JobArgument("paging", .object(pagingMembers), "Follows pages and joins their items.").checkedOnlyAtRunTime,
-            JobArgument("saveTo", .text, "Writes the body to this file instead of the result. With `paging`: one JSON item per line."),
+            JobArgument(
+                "saveTo",
+                .text,
+                "Writes the body to this file instead of the result. With `paging`: one JSON item per line."
+            ),
         ]
     )
 
     private static let pagingMembers = [
-        JobArgument("items", .text, "The dotted path of a page's list, like `data.orders`. Without it, the page is the list."),
         JobArgument(
-            "next", .text,
+            "items",
+            .text,
+            "The dotted path of a page's list, like `data.orders`. Without it, the page is the list."
+        ),
+        JobArgument(
+            "next",
+            .text,
             "The dotted path of the next page's URL. Without it, the header `Link` with `rel=\"next\"` is used. "
                 + "A name that contains a dot, such as `@odata.nextLink`, is not found, and paging stops."
         ),
         JobArgument(
-            "parameter", .text,
+            "parameter",
+            .text,
             "With `next`: the value is a cursor, sent in this query parameter. "
                 + "Alone: the parameter counts pages from 1 until one is empty."
         ),

@@ -13,8 +13,16 @@ enum LockJob: BuiltInJob {
             JobArgument("name", .text, "The lock's name within the tenant.").required,
             JobArgument("action", .words(["acquire", "release"]), "What to do.", default: .string("acquire")),
             JobArgument("permits", .integer(1...1_000), "The number of simultaneous holders; one unless given."),
-            JobArgument("holder", .scalar, "Distinguishes branches of one instance. Without it, the instance holds the lock."),
-            JobArgument("timeToLive", .duration, "When the lock expires; after an hour unless given. Acquire it again to extend it."),
+            JobArgument(
+                "holder",
+                .scalar,
+                "Distinguishes branches of one instance. Without it, the instance holds the lock."
+            ),
+            JobArgument(
+                "timeToLive",
+                .duration,
+                "When the lock expires; after an hour unless given. Acquire it again to extend it."
+            ),
         ]
     )
 

@@ -121,7 +121,9 @@ struct ObjectJob {
         )
         let request = self.address.request(.get, query: ["version": object.digits("version")])
         if let path = try self.with.text("saveTo") {
-            let (draft, overwrites) = (try await self.files.draft(path, self.cluster.attempt), try self.with.flag("overwrite"))
+            let (draft, overwrites) = (
+                try await self.files.draft(path, self.cluster.attempt), try self.with.flag("overwrite")
+            )
             try await transfer.get(request, fields: fields) { try draft.write($0) }
             try await draft.commit(overwrites: overwrites)
             result.set("path", .string(path))

@@ -11,22 +11,47 @@ extension ShellJob: BuiltInJob {
         shorthand: ("script", "command"),
         arguments: [
             JobArgument(
-                "command", .list(.scalar),
+                "command",
+                .list(.scalar),
                 "The program and its arguments. No shell is added, so values stay literal unless the program is a shell."
             ).oneOf("program"),
-            JobArgument("script", .script, "A script for `/bin/sh -c`. The runner must allow `/bin/sh`.").oneOf("program"),
-            JobArgument("arguments", .list(.scalar), "With `script`: `$1`, `$2` and so on. Pass values this way, or in `env`."),
-            JobArgument("input", .any, "Standard input: a string as is, anything else as JSON."),
-            JobArgument("env", .map(.scalar), "Environment variables. Unless the runner allows `/bin/sh`, their names must begin with `JOB_`."),
-            JobArgument("directory", .text, "The working directory, instead of a temporary one: an allowed folder, or any if `/bin/sh` is allowed."),
-            JobArgument("output", .words(["text", "lines", "json", "none"]), "How to parse standard output. `text` is the first 64 KiB, without the last line feed.", default: .string("text")),
+            JobArgument("script", .script, "A script for `/bin/sh -c`. The runner must allow `/bin/sh`.").oneOf(
+                "program"
+            ),
             JobArgument(
-                "exitCodes", .map(.words(["ok", "warn", "skip", "retry", "fail"])),
+                "arguments",
+                .list(.scalar),
+                "With `script`: `$1`, `$2` and so on. Pass values this way, or in `env`."
+            ),
+            JobArgument("input", .any, "Standard input: a string as is, anything else as JSON."),
+            JobArgument(
+                "env",
+                .map(.scalar),
+                "Environment variables. Unless the runner allows `/bin/sh`, their names must begin with `JOB_`."
+            ),
+            JobArgument(
+                "directory",
+                .text,
+                "The working directory, instead of a temporary one: an allowed folder, or any if `/bin/sh` is allowed."
+            ),
+            JobArgument(
+                "output",
+                .words(["text", "lines", "json", "none"]),
+                "How to parse standard output. `text` is the first 64 KiB, without the last line feed.",
+                default: .string("text")
+            ),
+            JobArgument(
+                "exitCodes",
+                .map(.words(["ok", "warn", "skip", "retry", "fail"])),
                 "By exit code: `retry` fails the job, `fail` is final, the others complete it. "
                     + "Unless listed, 0 is `ok` and any other code is `retry`."
             ).checkedOnlyAtRunTime,
             JobArgument("limits", .object(limitMembers), "Limits for each process.").checkedOnlyAtRunTime,
-            JobArgument("connection", .connection, "Each of its settings and secrets becomes a variable: `password` is `CONNECTION_PASSWORD`."),
+            JobArgument(
+                "connection",
+                .connection,
+                "Each of its settings and secrets becomes a variable: `password` is `CONNECTION_PASSWORD`."
+            ),
         ]
     )
 

@@ -47,10 +47,12 @@ struct RowFormat {
         JobArgument("columns", .list(.any), "For `csv`: names. For `fixed`: objects `{name, width, align}`."),
         JobArgument("element", .text, "For `xml`: the name of a row.", default: .string("row")),
     ]
-    static let arguments = readingArguments + [
-        JobArgument("lineEnd", .words(["\n", "\r\n"]), "The line ending to write.", default: .string("\n")).checkedOnlyAtRunTime,
-        JobArgument("root", .text, "For writing `xml`: the name of the root.", default: .string("rows")),
-    ]
+    static let arguments =
+        readingArguments + [
+            JobArgument("lineEnd", .words(["\n", "\r\n"]), "The line ending to write.", default: .string("\n"))
+                .checkedOnlyAtRunTime,
+            JobArgument("root", .text, "For writing `xml`: the name of the root.", default: .string("rows")),
+        ]
     private static let columnMembers = [
         JobArgument("name", .text, "The field.").required,
         JobArgument("width", .integer(1...10_000), "In characters.").required,

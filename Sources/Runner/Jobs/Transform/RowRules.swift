@@ -35,12 +35,20 @@ struct RowRules {
 
     static let schemaArgument = JobArgument(
         "schema",
-        .map(.object([
-            JobArgument("type", .words(["string", "number", "integer", "boolean", "date"]), "Strings are converted; empty ones become null.", default: .string("string")),
-            JobArgument("required", .boolean, "Whether an empty value is an error.", default: .bool(false)),
-            JobArgument("decimal", .words([".", ","]), "The decimal separator.", default: .string(".")).checkedOnlyAtRunTime,
-            JobArgument("check", .expression, "A condition that the row must meet, unless the value is empty."),
-        ])),
+        .map(
+            .object([
+                JobArgument(
+                    "type",
+                    .words(["string", "number", "integer", "boolean", "date"]),
+                    "Strings are converted; empty ones become null.",
+                    default: .string("string")
+                ),
+                JobArgument("required", .boolean, "Whether an empty value is an error.", default: .bool(false)),
+                JobArgument("decimal", .words([".", ","]), "The decimal separator.", default: .string("."))
+                    .checkedOnlyAtRunTime,
+                JobArgument("check", .expression, "A condition that the row must meet, unless the value is empty."),
+            ])
+        ),
         "The fields to convert and check, by name."
     )
 

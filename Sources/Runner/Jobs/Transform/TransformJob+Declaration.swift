@@ -14,22 +14,33 @@ extension TransformJob: BuiltInJob {
             JobArgument("map", .expression, "The row to write."),
             JobArgument("variables", .map(.any), "Additional variables for the expressions."),
             JobArgument("to", .object(targetMembers), "Where the rows go. Without it, they are a list in the result."),
-            JobArgument("onError", .words(["fail", "skip"]), "With `skip`, a bad row is logged and left out.", default: .string("fail")),
+            JobArgument(
+                "onError",
+                .words(["fail", "skip"]),
+                "With `skip`, a bad row is logged and left out.",
+                default: .string("fail")
+            ),
             JobArgument("maxErrors", .integer(0...Int.max), "With `skip`: more bad rows than this fail the job."),
-            JobArgument("expression", .expression, "Instead of rows: one expression over `variables`. Its value is the result.").oneOf("work"),
+            JobArgument(
+                "expression",
+                .expression,
+                "Instead of rows: one expression over `variables`. Its value is the result."
+            ).oneOf("work"),
         ]
     )
 
-    private static let sourceMembers = [
-        JobArgument("file", .text, "The path of a file.").oneOf("source"),
-        JobArgument("text", .text, "The content itself.").oneOf("source"),
-        JobArgument("rows", .list(.any), "The rows themselves.").oneOf("source"),
-    ] + RowFormat.arguments
+    private static let sourceMembers =
+        [
+            JobArgument("file", .text, "The path of a file.").oneOf("source"),
+            JobArgument("text", .text, "The content itself.").oneOf("source"),
+            JobArgument("rows", .list(.any), "The rows themselves.").oneOf("source"),
+        ] + RowFormat.arguments
 
-    private static let targetMembers = [
-        JobArgument("file", .text, "The path of a file. Without it, the result has a string."),
-        JobArgument("overwrite", .boolean, "Whether to replace an existing file.", default: .bool(true)),
-    ] + RowFormat.arguments
+    private static let targetMembers =
+        [
+            JobArgument("file", .text, "The path of a file. Without it, the result has a string."),
+            JobArgument("overwrite", .boolean, "Whether to replace an existing file.", default: .bool(true)),
+        ] + RowFormat.arguments
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         try await onOwnThread { try TransformJob(with, context.folders, context.zones, context.attempt).run() }

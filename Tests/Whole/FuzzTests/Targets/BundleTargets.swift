@@ -19,9 +19,17 @@ extension FuzzTarget {
         ],
         run: { input in
             do throws(BPMNError) {
-                let bundle = try CompiledBundle.compile(input, fileName: "a.bundle.yaml", jobs: BuiltInJobs.declarations)
+                let bundle = try CompiledBundle.compile(
+                    input,
+                    fileName: "a.bundle.yaml",
+                    jobs: BuiltInJobs.declarations
+                )
                 guard CompiledBundle.source(in: bundle.model) == input else { return "a model with another source" }
-                let again = try? CompiledBundle.compile(input, fileName: "a.bundle.yaml", jobs: BuiltInJobs.declarations)
+                let again = try? CompiledBundle.compile(
+                    input,
+                    fileName: "a.bundle.yaml",
+                    jobs: BuiltInJobs.declarations
+                )
                 return again == bundle ? nil : "two models of one file"
             } catch {
                 // Faults of a model's XML or structure are the compiler's, not the author's.

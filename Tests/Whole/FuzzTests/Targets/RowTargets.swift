@@ -26,7 +26,10 @@ extension FuzzTarget {
     /// However a file is cut into pieces, it has the same rows or is refused.
     private static func rows(_ format: String, seeds: [String], words: [String] = [], more: String = "") -> FuzzTarget {
         @Sendable func read(_ input: [UInt8], size: Int) throws -> [JSONValue] {
-            let with = try JobArguments(JSONParser.parse(#"{"format":"\#(format)"\#(more)}"#), declared: RowFormat.arguments)
+            let with = try JobArguments(
+                JSONParser.parse(#"{"format":"\#(format)"\#(more)}"#),
+                declared: RowFormat.arguments
+            )
             var (reader, rows) = (try RowFormat(with).makeReader(), [JSONValue]())
             let converter = try TextConverter(nil, isReading: true)
             for start in stride(from: 0, to: input.count, by: size) {

@@ -8,7 +8,9 @@ import JobSchema
 extension Compiler {
     mutating func work(_ step: Step) -> Block {
         guard let node = step[step.action] else { return Block() }
-        if let job = self.vocabulary.jobs.first(where: { $0.name == step.action }) { return self.builtIn(job, node, step) }
+        if let job = self.vocabulary.jobs.first(where: { $0.name == step.action }) {
+            return self.builtIn(job, node, step)
+        }
         switch step.action {
         case "job": return self.job(node, step)
         case "call": return self.call(node, step)

@@ -92,38 +92,42 @@ struct Vocabulary: Sendable {
         ),
     ]
 
-    private static func flowActions(_ rowOptions: [JobArgument]) -> [Action] { [
-        Action(field: Field("steps", .steps, "Steps in order."), companions: Self.guards),
-        Action(field: Field("parallel", .steps, "Steps at the same time. Waits for all."), companions: Self.guards),
-        Action(
-            field: Field("race", .steps, "Steps at the same time. The first to end cancels the others."),
-            companions: Self.guards
-        ),
-        Action(
-            field: Field(
-                "each",
-                .either([.text, .list(.anything), Self.source(rowOptions)]),
-                "Does the steps for each item of a list, each row of a file or each file of a folder."
-            ),
-            companions: [
-                Field("steps", .steps, "Steps in order.").required,
-                Field("as", .pattern(.variable), "The name of the item. Default: item."),
-                Field("concurrency", .integer(1...10_000), "How many items are worked on at once. Default: 1."),
-                Field("collect", .anything, "What each item adds to the step's result, which is a list."),
-            ] + Self.guards
-        ),
-    ] }
-
-    private static func source(_ rowOptions: [JobArgument]) -> Shape { .object(
+    private static func flowActions(_ rowOptions: [JobArgument]) -> [Action] {
         [
-            Field("rowsOf", .text, "The path of a file with rows.", group: "source"),
-            Field("filesIn", .text, "The path of a folder.", group: "source"),
-            Field("pattern", .text, "With filesIn: only names like this."),
-            Field("runner", .pattern(.label), "Only runners with this label read it."), Self.retry,
-            Field("timeout", .duration, "Of one attempt to read it."),
+            Action(field: Field("steps", .steps, "Steps in order."), companions: Self.guards),
+            Action(field: Field("parallel", .steps, "Steps at the same time. Waits for all."), companions: Self.guards),
+            Action(
+                field: Field("race", .steps, "Steps at the same time. The first to end cancels the others."),
+                companions: Self.guards
+            ),
+            Action(
+                field: Field(
+                    "each",
+                    .either([.text, .list(.anything), Self.source(rowOptions)]),
+                    "Does the steps for each item of a list, each row of a file or each file of a folder."
+                ),
+                companions: [
+                    Field("steps", .steps, "Steps in order.").required,
+                    Field("as", .pattern(.variable), "The name of the item. Default: item."),
+                    Field("concurrency", .integer(1...10_000), "How many items are worked on at once. Default: 1."),
+                    Field("collect", .anything, "What each item adds to the step's result, which is a list."),
+                ] + Self.guards
+            ),
         ]
-            + rowOptions.map { Field($0.name, .anything, "With rowsOf. " + $0.summary) }
-    ) }
+    }
+
+    private static func source(_ rowOptions: [JobArgument]) -> Shape {
+        .object(
+            [
+                Field("rowsOf", .text, "The path of a file with rows.", group: "source"),
+                Field("filesIn", .text, "The path of a folder.", group: "source"),
+                Field("pattern", .text, "With filesIn: only names like this."),
+                Field("runner", .pattern(.label), "Only runners with this label read it."), Self.retry,
+                Field("timeout", .duration, "Of one attempt to read it."),
+            ]
+                + rowOptions.map { Field($0.name, .anything, "With rowsOf. " + $0.summary) }
+        )
+    }
 
     private static let guards = [
         Self.timeout, Self.onError, Self.finally,

@@ -77,7 +77,9 @@ package struct SaveSchedule: ScheduleCommand {
     private func check(_ trigger: any Trigger, in state: any GroupState) throws {
         try trigger.check(schedule: target.name, tenantID: tenantID, in: state)
         guard type(of: trigger).fansOut else { return }
-        let others = try state.schedules(waitingFor: trigger.source, tenantID: tenantID).filter { $0.name != target.name }
+        let others = try state.schedules(waitingFor: trigger.source, tenantID: tenantID).filter {
+            $0.name != target.name
+        }
         guard others.count < Triggers.fanOut else {
             throw Rejection.invalid(
                 "Expected at most \(Triggers.fanOut) schedules with '\(trigger.source)', but got more"
