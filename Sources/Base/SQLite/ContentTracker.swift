@@ -127,7 +127,8 @@ extension RowCounter.Table {
             columns: copies,
             address: nil,
             number: table.number,
-            keyColumn: layout?.keyColumn ?? -1
+            keyColumn: layout?.keyColumn ?? -1,
+            originalColumns: layout?.originalColumns ?? .max
         )
     }
 

@@ -53,8 +53,10 @@ package final class Database {
         let (seconds, attoseconds) = options.busyTimeout.components
         let milliseconds = seconds * 1000 + attoseconds / 1_000_000_000_000_000
         sqlite3_busy_timeout(connection.handle, Int32(clamping: milliseconds))
+        // A reader is exclusive before its first read, which would make the file of the shared memory.
+        var pragmas = options.isExclusive && options.access == .readOnly ? "PRAGMA locking_mode=EXCLUSIVE;" : ""
+        pragmas += "PRAGMA foreign_keys=OFF; PRAGMA cache_size=-\(options.cacheBytes / 1024);"
         // Without spilling a page gets into the write-ahead file once in a transaction, which `CheckedFile` rests on.
-        var pragmas = "PRAGMA foreign_keys=OFF; PRAGMA cache_size=-\(options.cacheBytes / 1024);"
         pragmas += "PRAGMA cache_spill=OFF; PRAGMA temp_store=MEMORY;"
         if options.isExclusive { pragmas += "PRAGMA locking_mode=EXCLUSIVE;" }
         if options.access != .readOnly {

@@ -11,7 +11,7 @@ package struct RowContentHasher {
     package init(_ layout: RowLayout, key: Int64) {
         self.hasRowID = layout.hasRowID
         self.values = ValueHasher(table: layout.number, key: key)
-        self.row = RowHasher(table: layout.number)
+        self.row = RowHasher(table: layout.number, originalColumns: layout.originalColumns)
     }
 
     package mutating func addNull() {

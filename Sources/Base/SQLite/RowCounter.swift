@@ -13,6 +13,7 @@ struct RowCounter {
         let number: UInt64?
         /// -1 for rows that have no key.
         let keyColumn: Int32
+        let originalColumns: Int32
     }
 
     /// One row that changes.
@@ -41,7 +42,7 @@ struct RowCounter {
             return self.noteUpdate(change, ValueHasher(table: number, key: change.oldKey))
         }
         if change.operation != SQLITE_INSERT {
-            let hash = self.row(change, number, keyColumn, columns, isNew: false)
+            let hash = self.row(change, number, index, columns, isNew: false)
             self.content.rows = self.content.rows - hash
             if change.operation == SQLITE_DELETE {
                 if self.isMovingOut {
@@ -51,7 +52,7 @@ struct RowCounter {
                 return
             }
         }
-        self.content.rows = self.content.rows + self.row(change, number, keyColumn, columns, isNew: true)
+        self.content.rows = self.content.rows + self.row(change, number, index, columns, isNew: true)
     }
 
     /// Only what the statement sets is looked at.
@@ -74,11 +75,15 @@ struct RowCounter {
     private mutating func row(
         _ change: Change,
         _ table: UInt64,
-        _ keyColumn: Int32,
+        _ index: Int,
         _ columns: Int32,
         isNew: Bool
     ) -> ContentHash {
-        guard keyColumn >= 0 else { return self.rowWithoutKey(change, table, columns, isNew: isNew) }
+        let keyColumn = self.tables[index].keyColumn
+        guard keyColumn >= 0 else {
+            let hasher = RowHasher(table: table, originalColumns: self.tables[index].originalColumns)
+            return self.rowWithoutKey(change, hasher, columns, isNew: isNew)
+        }
         let key = isNew ? change.newKey : change.oldKey
         let hasher = ValueHasher(table: table, key: key)
         var sum = hasher.hash(keyColumn, key)
@@ -91,11 +96,11 @@ struct RowCounter {
 
     private mutating func rowWithoutKey(
         _ change: Change,
-        _ table: UInt64,
+        _ hasher: RowHasher,
         _ columns: Int32,
         isNew: Bool
     ) -> ContentHash {
-        var hasher = RowHasher(table: table)
+        var hasher = hasher
         for column in 0..<columns {
             guard let value = self.value(change.handle, column, isNew: isNew) else { return ContentHash() }
             hasher.add(value: value)

@@ -55,14 +55,23 @@ struct ValueHasher {
 }
 
 /// Hashes a row without a key: the number of its table and all of its values with their types, in the order of the
-/// columns.
+/// columns. NULLs at the end do not count if their columns were added later, so adding a column changes no hash.
 struct RowHasher {
     private var hasher: ContentHasher
     private var types: UInt64 = 0
+    /// Columns still to come that the table had from the start.
+    private var originalColumns: Int32
+    /// NULLs in added columns since the last value.
+    private var pendingNulls = 0
 
-    init(table: UInt64) { self.hasher = ContentHasher(seed: table) }
+    init(table: UInt64, originalColumns: Int32 = .max) {
+        self.hasher = ContentHasher(seed: table)
+        self.originalColumns = originalColumns
+    }
 
-    mutating func addNull() { self.note(type: 5) }
+    mutating func addNull() {
+        if self.originalColumns > 0 { self.note(type: 5) } else { self.pendingNulls += 1 }
+    }
 
     mutating func add(_ value: Int64) {
         self.note(type: 1)
@@ -96,8 +105,17 @@ struct RowHasher {
         return hasher.finish()
     }
 
+    private mutating func note(type: UInt64) {
+        while self.pendingNulls > 0 {
+            self.mix(type: 5)
+            self.pendingNulls -= 1
+        }
+        self.mix(type: type)
+        self.originalColumns -= 1
+    }
+
     /// Types of up to 21 columns have bits of their own; beyond that they overlap and still count.
-    private mutating func note(type: UInt64) { self.types = (self.types << 3 | self.types >> 61) ^ type }
+    private mutating func mix(type: UInt64) { self.types = (self.types << 3 | self.types >> 61) ^ type }
 }
 
 extension OpaquePointer {
@@ -115,7 +133,7 @@ extension Statement {
     /// The hash of the current row, with all its columns as those of a table: what `ContentTracker` adds for it.
     package func rowHash(_ layout: RowLayout) -> ContentHash {
         if let keyColumn = layout.keyColumn { return self.keyedHash(layout.number, self.int64(keyColumn)) }
-        var hasher = RowHasher(table: layout.number)
+        var hasher = RowHasher(table: layout.number, originalColumns: layout.originalColumns)
         for column in 0..<self.columnCount { self.add(column, to: &hasher) }
         return hasher.finish()
     }

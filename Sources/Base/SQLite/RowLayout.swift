@@ -6,6 +6,8 @@ package struct RowLayout: Sendable {
     package let columns: [String]
     /// The columns of the primary key, in the order of the table.
     package let keyColumns: [Int32]
+    /// How many columns the table had from the start. Those that were added later are declared `DEFAULT NULL`.
+    let originalColumns: Int32
     /// The column that is the row id, `INTEGER PRIMARY KEY`. Nil where a row is known by its values alone.
     let keyColumn: Int32?
     /// Whether SQLite knows rows by a row id.
@@ -18,18 +20,20 @@ package struct RowLayout: Sendable {
     ) throws -> [String: RowLayout] {
         let statement = try database.prepare(
             """
-            SELECT "table".name, "table".wr, "column".name, "column".pk, "column".type
+            SELECT "table".name, "table".wr, "column".name, "column".pk, "column".type, "column".dflt_value
             FROM pragma_table_list AS "table" JOIN pragma_table_info("table".name) AS "column"
             WHERE "table".schema = 'main' AND "table".type = 'table' ORDER BY "table".name, "column".cid
             """
         )
         var columns: [String: [String]] = [:]
         var keys: [String: [Int32]] = [:]
+        var firstAdded: [String: Int32] = [:]
         var withoutRowID: Set<String> = []
         while try statement.step() {
             let table = statement.text(0)
             let position = Int32(columns[table]?.count ?? 0)
             columns[table, default: []].append(statement.text(2))
+            if firstAdded[table] == nil, !statement.isNull(5), statement.text(5) == "NULL" { firstAdded[table] = position }
             if statement.int64(1) != 0 { withoutRowID.insert(table) }
             guard statement.int64(3) > 0 else { continue }
             if statement.text(4) != "INTEGER" { withoutRowID.insert(table) }
@@ -43,6 +47,7 @@ package struct RowLayout: Sendable {
                 number: number,
                 columns: columns[name] ?? [],
                 keyColumns: key,
+                originalColumns: firstAdded[name] ?? Int32(columns[name]?.count ?? 0),
                 keyColumn: isKeyed ? key.first : nil
             )
         }

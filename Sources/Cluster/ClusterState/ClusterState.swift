@@ -39,7 +39,7 @@ extension GroupState {
     private static var featureLevelName: String { "featureLevel" }
 
     /// Nil before it was ever raised.
-    fileprivate func featureLevel() throws -> FeatureLevel? {
+    package func featureLevel() throws -> FeatureLevel? {
         let setting = try rows(ClusterSettingRecord.self).get(TextID(Self.featureLevelName))
         return setting.map { FeatureLevel(UInt32(clamping: $0.value)) }
     }
@@ -68,7 +68,7 @@ package struct FeatureLevelRaised: EventKind, FieldCoded {
 }
 
 struct RaiseFeatureLevel: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 110
+    static let number: UInt16 = 110
     static let source = InternalCommandSource.leader
     static let blank = Self(level: .first)
 

@@ -5,6 +5,8 @@ public struct ByteReader {
     private let bytes: [UInt8]
     public private(set) var position: Int
     private let end: Int
+    /// Fields that were added up to this feature level are read.
+    public internal(set) var level: UInt32 = 1
 
     public init(_ bytes: [UInt8]) {
         self.bytes = bytes
@@ -26,6 +28,16 @@ public struct ByteReader {
 
     /// What was read since an earlier `position`.
     package func consumed(since start: Int) -> ArraySlice<UInt8> { bytes[start..<position] }
+
+    /// Passes over these bytes if they come next.
+    mutating func pass(_ expected: [UInt8]) -> Bool {
+        guard bytes[position..<end].starts(with: expected) else { return false }
+        position += expected.count
+        return true
+    }
+
+    /// The next byte, which is not passed.
+    var next: UInt8? { position < end ? bytes[position] : nil }
 
     /// Passes over bytes.
     public mutating func skip(_ count: Int) throws {
@@ -137,10 +149,17 @@ public struct ByteReader {
     }
 }
 
-/// A value with a stored form. The form is versioned by the event that carries it.
+/// A value with a stored form. The form is versioned by what carries it (`ByteWriter.writeVersioned`).
 public protocol BinaryCodable {
+    /// The fields of the form; nil for a form that is coded by hand.
+    static var shape: [FieldShape]? { get }
+
     func write(to writer: inout ByteWriter)
     init(from reader: inout ByteReader) throws
+}
+
+extension BinaryCodable {
+    public static var shape: [FieldShape]? { nil }
 }
 
 extension ByteReader {

@@ -9,6 +9,10 @@ public struct DecodingFailure: Error, Hashable, Sendable, CustomStringConvertibl
 /// Appends values in their stored form: LEB128 integers (zig-zag for signed ones), length-prefixed bytes.
 public struct ByteWriter {
     public private(set) var bytes: [UInt8] = []
+    /// Fields that were added up to this feature level are written.
+    var level: UInt32 = 1
+    /// The highest feature level of the added fields that had a value.
+    public internal(set) var neededLevel: UInt32 = 1
 
     public init(reserving capacity: Int = 256) { bytes.reserveCapacity(capacity) }
 
@@ -53,6 +57,9 @@ public struct ByteWriter {
     public mutating func write(_ value: String?) { write(value) { $0.write($1) } }
     public mutating func write(_ value: Int64?) { write(value) { $0.write($1) } }
     public mutating func write(_ value: Int32?) { write(value) { $0.write($1) } }
+
+    /// Takes back what was written after the first bytes.
+    mutating func truncate(to count: Int) { bytes.removeLast(bytes.count - count) }
 
     /// Appends bytes without a length.
     public mutating func append(contentsOf raw: some Sequence<UInt8>) { bytes.append(contentsOf: raw) }

@@ -113,6 +113,8 @@ extension String: FieldValue {
 }
 
 extension Optional: BinaryCodable where Wrapped: BinaryCodable {
+    public static var shape: [FieldShape]? { Wrapped.shape }
+
     public func write(to writer: inout ByteWriter) {
         writer.write(self != nil)
         self?.write(to: &writer)
@@ -191,12 +193,13 @@ extension PackedValue {
 
     public func write(column: inout some ColumnWriter) throws {
         var writer = ByteWriter()
-        self.write(to: &writer)
+        writer.writeVersioned { self.write(to: &$0) }
         try column.write(blob: writer.bytes)
     }
 
     public init(column: inout some ColumnReader) throws {
         var reader = ByteReader(try column.bytes())
+        try reader.readLevel()
         self = try Self(from: &reader)
         guard reader.isAtEnd else {
             throw column.failure(

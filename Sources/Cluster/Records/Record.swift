@@ -6,6 +6,9 @@ public protocol FieldVisitor {
 
     /// - Parameter name: the column's, which is the API's name where the field shows.
     mutating func field<Value: FieldValue>(_ name: String, _ value: inout Value) throws(Failure)
+    /// A field that a later release added behind the others. It is nil in everything written before, and must stay nil
+    /// until the cluster has the feature level `since`.
+    mutating func field<Value: FieldValue>(_ name: String, _ value: inout Value?, since: UInt32) throws(Failure)
     /// UTF-8 text that the engine keeps as bytes, such as JSON.
     mutating func text(_ name: String, _ bytes: inout [UInt8]) throws(Failure)
     /// Bytes of any kind.
@@ -15,13 +18,23 @@ public protocol FieldVisitor {
     mutating func packed<Value: BinaryCodable>(_ name: String, _ values: inout [Value]) throws(Failure)
 }
 
+extension FieldVisitor {
+    @inlinable public mutating func field<Value: FieldValue>(
+        _ name: String,
+        _ value: inout Value?,
+        since: UInt32
+    ) throws(Failure) {
+        try field(name, &value)
+    }
+}
+
 /// What is stored and sent as the list of its fields.
 public protocol FieldCoded: BinaryCodable {
     /// A value whose fields are then read.
     static var blank: Self { get }
 
     /// Visits all fields, in the order of their form in the log and, for a record, of the table's columns. The order is
-    /// part of the format: new fields come last.
+    /// part of the format: new fields come last, with the feature level that adds them.
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure)
 }
 
@@ -131,6 +144,10 @@ public struct Column: Hashable, Sendable {
     public var isOptional: Bool = false
     /// Whether its values are text that the engine keeps as bytes.
     public var isTextBytes = false
+    /// The feature level that added it to its table.
+    public var since: UInt32 = 1
+
+    public var isAdded: Bool { since > 1 }
 }
 
 extension Record {
@@ -150,6 +167,10 @@ private struct ColumnCollector: FieldVisitor {
 
     mutating func field<Value: FieldValue>(_ name: String, _ value: inout Value) {
         self.columns.append(Column(name: name, type: Value.columnType, isOptional: Value.isOptional))
+    }
+
+    mutating func field<Value: FieldValue>(_ name: String, _ value: inout Value?, since: UInt32) {
+        self.columns.append(Column(name: name, type: Value.columnType, isOptional: true, since: since))
     }
 
     mutating func text(_ name: String, _ bytes: inout [UInt8]) {

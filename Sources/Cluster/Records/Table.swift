@@ -20,13 +20,16 @@ public final class Table: Sendable {
     public let key: [String]
     public let owner: Owner
     public let indexes: [Index]
+    /// The feature level that added it. It is empty until the cluster has that level.
+    public let since: UInt32
 
-    public init(number: UInt64, name: String, key: [String], owner: Owner = .none, indexes: [Index] = []) {
+    public init(number: UInt64, name: String, key: [String], owner: Owner = .none, indexes: [Index] = [], since: UInt32 = 1) {
         self.number = number
         self.name = name
         self.key = key
         self.owner = owner
         self.indexes = indexes
+        self.since = since
     }
 }
 

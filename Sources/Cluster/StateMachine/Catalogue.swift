@@ -6,7 +6,9 @@ package final class Catalogue: Sendable {
     package let records: [any Record.Type]
     package let views: [View]
     package let metrics: [EventMetric]
-    /// Up to which level all kinds of events are known.
+    /// In the order of their levels.
+    package let migrations: [Migration]
+    /// The level of the newest declaration: what this program supports.
     package let featureLevel: FeatureLevel
     /// By their numbers, with nil for numbers that mean nothing.
     private let events: [(any EventKind.Type)?]
@@ -21,7 +23,8 @@ package final class Catalogue: Sendable {
         records = modules.flatMap(\.records)
         views = modules.flatMap(\.views)
         metrics = modules.flatMap(\.metrics)
-        featureLevel = modules.flatMap(\.events).map { $0.since }.max() ?? .first
+        migrations = modules.flatMap(\.migrations).sorted { $0.level < $1.level }
+        featureLevel = Catalogue.newestLevel(of: modules)
         for module in modules {
             for kind in module.events {
                 precondition(
@@ -34,6 +37,24 @@ package final class Catalogue: Sendable {
         commands = Catalogue.table(modules.flatMap(\.commands)) { Int($0.number) }
         internalCommands = Catalogue.table(modules.flatMap(\.internalCommands)) { Int($0.number) }
         answers = Catalogue.table(modules.flatMap(\.answers)) { Int($0.number) }
+    }
+
+    private static func newestLevel(of modules: [Module]) -> FeatureLevel {
+        var fields = NewestField()
+        var levels: [FeatureLevel] = []
+        for module in modules {
+            levels.append(module.featureLevel)
+            levels += module.migrations.map(\.level)
+            levels += module.records.map { FeatureLevel($0.table.since) }
+            levels += module.events.map { $0.since }
+            levels += module.commands.map { $0.since }
+            for type in module.records { fields.look(at: type) }
+            for type in module.events { fields.look(at: type) }
+            for type in module.commands { fields.look(at: type) }
+            for type in module.internalCommands { fields.look(at: type) }
+            for type in module.answers { fields.look(at: type) }
+        }
+        return levels.reduce(FeatureLevel(fields.level), max)
     }
 
     private static func table<Kind>(_ kinds: [Kind], number: (Kind) -> Int) -> [Kind?] {
@@ -67,47 +88,59 @@ package final class Catalogue: Sendable {
     }
 
     private func eventKind(from reader: inout ByteReader) throws -> any EventKind.Type {
+        try reader.readLevel()
         let number = try reader.unsigned()
-        guard let place = Int(exactly: number), events.indices.contains(place), let kind = events[place] else {
+        guard let place = Int(exactly: number), events.indices.contains(place), let kind = events[place],
+            reader.level <= featureLevel.rawValue
+        else {
             throw UnknownEventKind(kind: number)
         }
         return kind
     }
 
     package func command(from reader: inout ByteReader) throws -> Command {
-        let number = try reader.byte()
-        guard commands.indices.contains(Int(number)), let kind = commands[Int(number)] else {
-            throw Catalogue.unknown("command", number)
+        try reader.readVersioned { reader in
+            let kind = try known(try reader.kind(), among: commands, "command", at: reader.level)
+            let requester = try Requester(from: &reader)
+            let start = reader.position
+            let content = try kind.init(from: &reader)
+            guard reader.level == 1 else { return Command(content, by: requester) }
+            return Command(content, by: requester, encoded: reader.consumed(since: start))
         }
-        let requester = try Requester(from: &reader)
-        let start = reader.position
-        let content = try kind.init(from: &reader)
-        return Command(content, by: requester, encoded: reader.consumed(since: start))
     }
 
     package func answer(from reader: inout ByteReader) throws -> Answer {
-        let number = try reader.byte()
-        switch number {
-        case Answer.doneNumber: return .done
-        case Answer.madeNumber: return .made(key: try reader.key(), tenantID: try reader.string())
-        case Answer.rejectedNumber: return .rejected(try Rejection(from: &reader))
-        default: break
+        try reader.readVersioned { reader -> Answer in
+            let number = try reader.kind()
+            switch number {
+            case Answer.doneNumber: return .done
+            case Answer.madeNumber: return .made(key: try reader.key(), tenantID: try reader.string())
+            case Answer.rejectedNumber: return .rejected(try Rejection(from: &reader))
+            default:
+                let kind = try known(number, among: answers, "answer", at: reader.level)
+                return .content(try kind.init(from: &reader))
+            }
         }
-        guard answers.indices.contains(Int(number)), let kind = answers[Int(number)] else {
-            throw Catalogue.unknown("answer", number)
-        }
-        return .content(try kind.init(from: &reader))
     }
 
     /// What another node or group sends.
     package func internalCommand(from reader: inout ByteReader) throws -> InternalCommand {
-        let number = try reader.byte()
-        guard internalCommands.indices.contains(Int(number)), let kind = internalCommands[Int(number)], kind.mayBeSent
-        else { throw Catalogue.unknown("command between groups", number) }
-        return InternalCommand(try kind.init(from: &reader))
+        try reader.readVersioned { reader in
+            let what = "command between groups"
+            let kind = try known(try reader.kind(), among: internalCommands, what, at: reader.level)
+            guard kind.mayBeSent else { throw Catalogue.unknown(what, kind.number) }
+            return InternalCommand(try kind.init(from: &reader))
+        }
     }
 
-    private static func unknown(_ what: String, _ number: UInt8) -> DecodingFailure {
+    private func known<Kind>(_ number: UInt16, among kinds: [Kind?], _ what: String, at level: UInt32) throws -> Kind {
+        guard kinds.indices.contains(Int(number)), let kind = kinds[Int(number)], level <= featureLevel.rawValue else {
+            throw Catalogue.unknown(what, number)
+        }
+        return kind
+    }
+
+    private static func unknown(_ what: String, _ number: UInt16) -> DecodingFailure {
         DecodingFailure("Expected a \(what) of this version, but got one of kind \(number): a newer version sent it")
     }
 }

@@ -62,6 +62,17 @@ package final class GroupMachine {
         runtimes.lazy.compactMap { $0.raise(to: level) }.first
     }
 
+    /// Runs the migrations of the levels that a transaction has raised the group to. Their events are in the same log
+    /// entry, so no replica ever sees the new level without them.
+    private func migrate(in transaction: Transaction) throws {
+        for case .featureLevel(let level) in transaction.notices {
+            for migration in catalogue.migrations where migration.level > featureLevel && migration.level <= level {
+                transaction.featureLevel = migration.level
+                try migration.run(transaction)
+            }
+        }
+    }
+
     // MARK: Execution
 
     /// Executes one input. The events of the result are applied to the state already.
@@ -82,6 +93,9 @@ package final class GroupMachine {
         var answer: Answer?
         switch input {
         case .client(let request):
+            if featureLevel < catalogue.featureLevel, let refusal = request.command.refusal(at: featureLevel) {
+                throw refusal
+            }
             if let access = request.command.requester.access {
                 try request.command.content.authorize(access, in: state)
             }
@@ -101,6 +115,7 @@ package final class GroupMachine {
             try attribute(transaction, to: request.command)
         case .scheduled(let command):
             if !isLeftOut(command) { try command.content.execute(in: transaction) }
+            try migrate(in: transaction)
         }
         keyCounter = transaction.keyCounter
         track(transaction.notices)
@@ -133,6 +148,7 @@ package final class GroupMachine {
             quarantined: quarantined,
             group: group,
             featureLevel: featureLevel,
+            supportedLevel: catalogue.featureLevel,
             now: now,
             keyCounter: keyCounter
         )

@@ -15,6 +15,9 @@ package struct Module: Sendable {
     package let internalCommands: [any InternalCommandKind.Type]
     package let answers: [any AnswerKind.Type]
     package let metrics: [EventMetric]
+    package let migrations: [Migration]
+    /// The newest feature level that its code asks for and no declaration shows, such as that of a changed rule.
+    package let featureLevel: FeatureLevel
 
     package init(
         _ name: String,
@@ -25,7 +28,9 @@ package struct Module: Sendable {
         commands: [any CommandKind.Type] = [],
         internalCommands: [any InternalCommandKind.Type] = [],
         answers: [any AnswerKind.Type] = [],
-        metrics: [EventMetric] = []
+        metrics: [EventMetric] = [],
+        migrations: [Migration] = [],
+        featureLevel: FeatureLevel = .first
     ) {
         self.name = name
         self.eventNumbers = eventNumbers
@@ -36,6 +41,8 @@ package struct Module: Sendable {
         self.internalCommands = internalCommands
         self.answers = answers
         self.metrics = metrics
+        self.migrations = migrations
+        self.featureLevel = featureLevel
     }
 
     /// What every machine has: receipts of requests, what is put aside, and who its members are.

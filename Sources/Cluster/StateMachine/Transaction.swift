@@ -9,7 +9,9 @@ package final class Transaction {
     package let group: GroupID
     package let now: GroupTime
     /// What all members of the cluster support.
-    package let featureLevel: FeatureLevel
+    package internal(set) var featureLevel: FeatureLevel
+    /// What this program supports.
+    private let supportedLevel: FeatureLevel
     package private(set) var keyCounter: Int64
     package private(set) var events: [Event] = []
     /// What the events say that concerns the machine as a whole.
@@ -42,6 +44,7 @@ package final class Transaction {
         quarantined: [TextID: QuarantineRecord],
         group: GroupID,
         featureLevel: FeatureLevel,
+        supportedLevel: FeatureLevel,
         now: GroupTime,
         keyCounter: Int64
     ) {
@@ -50,6 +53,7 @@ package final class Transaction {
         self.quarantined = quarantined
         self.group = group
         self.featureLevel = featureLevel
+        self.supportedLevel = supportedLevel
         self.now = now
         self.keyCounter = keyCounter
     }
@@ -59,9 +63,11 @@ package final class Transaction {
         return Key(group: group, counter: keyCounter)
     }
 
-    /// - Throws: a rejection, if not every member of the cluster knows this kind of event.
+    /// - Throws: a rejection, if not every member of the cluster knows this kind of event, or a field that it has a
+    ///   value in.
     package func emit<Kind: EventKind>(_ event: Kind) throws {
-        if Kind.since > featureLevel { throw refusal(since: Kind.since) }
+        if featureLevel < supportedLevel { try require(FeatureLevel(neededBy: event)) }
+        try require(Kind.since)
         // Most commands have several: the list would grow again and again.
         if events.isEmpty { events.reserveCapacity(16) }
         events.append(Event(event))
@@ -69,13 +75,9 @@ package final class Transaction {
         try event.apply(to: state)
     }
 
-    /// What is said when something needs a feature level that the cluster does not have.
-    private func refusal(since level: FeatureLevel) -> Rejection {
-        Rejection(
-            .invalidState,
-            "Expected a cluster of feature level \(level), which this needs, but it has \(featureLevel): not every "
-                + "member runs a version that supports it. Upgrade the others; 'thalweg cluster status' shows which"
-        )
+    /// - Throws: a rejection, if the cluster does not have this feature level yet.
+    package func require(_ level: FeatureLevel) throws {
+        if level > featureLevel { throw Rejection(needs: level, has: featureLevel) }
     }
 
     package func release(_ effect: Effect) { effects.append(effect) }

@@ -27,7 +27,7 @@ private struct NoteWritten: EventKind, FieldCoded {
 }
 
 private struct WriteNote: CommandKind, FieldCoded {
-    static let number: UInt8 = 253
+    static let number: UInt16 = 253
     static let name = "WRITE_NOTE"
     static let blank = Self()
 
@@ -90,7 +90,7 @@ private struct WriteNote: CommandKind, FieldCoded {
         let early = try leader.submit(Command(WriteNote(text: "a")))
         let rejection = try #require(leader.rejection(early))
         #expect(rejection.code == .invalidState)
-        #expect(rejection.reason.contains("feature level 2, which this needs, but it has 1"))
+        #expect(rejection.reason.contains("needs feature level 2, but the cluster is at level 1"))
 
         try restart(3, of: trio, with: Self.next)
         try pass(trio)
@@ -110,7 +110,7 @@ private struct WriteNote: CommandKind, FieldCoded {
 
         let refusal = #expect(throws: UnsupportedFeatureLevel.self) { try restart(2, of: trio, with: .installed) }
 
-        #expect(refusal?.description.contains("Start this node with theirs") ?? false)
+        #expect(refusal?.description.contains("Start this node with the version that the other members run") ?? false)
     }
 
     @Test func `a replica that meets an unknown kind of event stops applying, says so, and keeps voting`() throws {

@@ -56,7 +56,7 @@ struct ArticleGone: EventKind, FieldCoded {
 // MARK: Commands
 
 struct Store: CommandKind, FieldCoded {
-    static let number: UInt8 = 200
+    static let number: UInt16 = 200
     static let name = "STORE"
     static let blank = Self()
 
@@ -83,7 +83,7 @@ struct Store: CommandKind, FieldCoded {
 
 /// Waits for the article if it is not there.
 struct Take: CommandKind, FieldCoded {
-    static let number: UInt8 = 201
+    static let number: UInt16 = 201
     static let name = "TAKE"
     static let blank = Self()
 
@@ -107,7 +107,7 @@ struct Take: CommandKind, FieldCoded {
 
 /// Brings one article for another, and finds out too late that there is none.
 struct Swap: CommandKind, FieldCoded {
-    static let number: UInt8 = 202
+    static let number: UInt16 = 202
     static let name = "SWAP"
     static let blank = Self()
 
@@ -133,7 +133,7 @@ struct Swap: CommandKind, FieldCoded {
 }
 
 struct Taken: AnswerKind, FieldCoded {
-    static let number: UInt8 = 200
+    static let number: UInt16 = 200
     static let blank = Self()
 
     var isThere = false
@@ -147,7 +147,7 @@ struct Taken: AnswerKind, FieldCoded {
 // MARK: What happens by itself
 
 struct ThrowAway: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 200
+    static let number: UInt16 = 200
     static let source = InternalCommandSource.state
     static let blank = Self()
 

@@ -529,7 +529,7 @@ private struct Traffic {
 
 /// What saving a schedule with a message trigger does.
 private struct Watch: InternalCommandKind {
-    static let number: UInt8 = 255
+    static let number: UInt16 = 255
 
     var name: String
     var mark: ExecutionMark { .none }

@@ -55,7 +55,7 @@ final class TestEngine: RunEngine {
 
 /// Stands for whatever the engine does in a transaction of its own.
 struct EngineStep: InternalCommandKind {
-    static let number: UInt8 = 0
+    static let number: UInt16 = 0
 
     let body: @Sendable (Transaction) throws -> Void
 

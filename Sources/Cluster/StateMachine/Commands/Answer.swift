@@ -21,7 +21,7 @@ package enum Answer: Sendable {
 package protocol AnswerKind: Hashable, Sendable, BinaryCodable {
     /// Given once and never again: answers travel between nodes of different versions. 0, 4 and 6 are those of
     /// `Answer`.
-    static var number: UInt8 { get }
+    static var number: UInt16 { get }
     /// What is kept of it for repetitions of the request; nil for one that made nothing.
     var receipt: Receipt? { get }
     /// Takes back what it hands out, should nobody receive it.
@@ -33,9 +33,9 @@ extension AnswerKind {
 }
 
 extension Answer {
-    static let doneNumber: UInt8 = 0
-    static let madeNumber: UInt8 = 4
-    static let rejectedNumber: UInt8 = 6
+    static let doneNumber: UInt16 = 0
+    static let madeNumber: UInt16 = 4
+    static let rejectedNumber: UInt16 = 6
 
     /// What is kept of an answer; nil for one that made nothing.
     package var receipt: Receipt? {
@@ -55,17 +55,19 @@ extension Answer {
     /// With its number before it. `Catalogue` reads it.
     package func write(to writer: inout ByteWriter) {
         switch self {
-        case .done: writer.write(Answer.doneNumber)
+        case .done: writer.write(kind: Answer.doneNumber)
         case .made(let key, let tenantID):
-            writer.write(Answer.madeNumber)
+            writer.write(kind: Answer.madeNumber)
             writer.write(key)
             writer.write(tenantID)
         case .rejected(let rejection):
-            writer.write(Answer.rejectedNumber)
+            writer.write(kind: Answer.rejectedNumber)
             rejection.write(to: &writer)
         case .content(let content):
-            writer.write(type(of: content).number)
-            content.write(to: &writer)
+            writer.writeVersioned {
+                $0.write(kind: type(of: content).number)
+                content.write(to: &$0)
+            }
         }
     }
 }

@@ -17,7 +17,9 @@ package struct Command: Sendable {
     /// A command that was read from `encoded`. Its sender wrote that, so the hash is the one it has there.
     init(_ content: any CommandKind, by requester: Requester, encoded: ArraySlice<UInt8>) {
         self.init(content, by: requester)
-        knownHash = StableHash.extending(StableHash.of([number]), by: encoded)
+        var head = ByteWriter(reserving: 4)
+        head.write(kind: number)
+        knownHash = StableHash.extending(StableHash.of(head.bytes), by: encoded)
     }
 
     /// Keeps the hash of a command that is marked by it: its receipt needs it a second time.
@@ -25,7 +27,7 @@ package struct Command: Sendable {
         if knownHash == nil, case .command = content.culprit { knownHash = CommandHash.of(self) }
     }
 
-    package var number: UInt8 { type(of: content).number }
+    package var number: UInt16 { type(of: content).number }
     package var name: String { type(of: content).name }
 
     /// The command, if it is of this kind.
@@ -38,9 +40,18 @@ package struct Command: Sendable {
     package var lane: RequestLane { content.lane }
 
     package func write(to writer: inout ByteWriter) {
-        writer.write(number)
-        requester.write(to: &writer)
-        content.write(to: &writer)
+        writer.writeVersioned {
+            $0.write(kind: number)
+            requester.write(to: &$0)
+            content.write(to: &$0)
+        }
+    }
+
+    /// Why a cluster of this feature level cannot take the command; nil if it can. Encodes the command, so ask only
+    /// while the level is below the supported one.
+    package func refusal(at level: FeatureLevel) -> Rejection? {
+        let needed = max(type(of: content).since, FeatureLevel(neededBy: content))
+        return needed > level ? Rejection(needs: needed, has: level) : nil
     }
 }
 
@@ -67,8 +78,10 @@ package enum CommandHash {
     package static func of(_ command: Command) -> Int64 {
         if let known = command.knownHash { return known }
         var writer = ByteWriter()
-        writer.write(command.number)
-        command.content.write(to: &writer)
+        writer.writeVersioned {
+            $0.write(kind: command.number)
+            command.content.write(to: &$0)
+        }
         return StableHash.of(writer.bytes)
     }
 }

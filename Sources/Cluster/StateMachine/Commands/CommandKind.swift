@@ -5,9 +5,11 @@ package import Records
 /// kind of command is one declaration: its number, its fields, where it goes and for whom, and what it does.
 package protocol CommandKind: Hashable, Sendable, BinaryCodable {
     /// Given once and never again: commands travel between nodes of different versions.
-    static var number: UInt8 { get }
+    static var number: UInt16 { get }
     /// How messages to clients call it.
     static var name: String { get }
+    /// The feature level that the cluster must have before it is sent or executed.
+    static var since: FeatureLevel { get }
 
     /// The group that executes it, as long as all instances are in one.
     var group: GroupID { get }
@@ -67,6 +69,7 @@ package enum Culprit: Hashable, Sendable {
 }
 
 extension CommandKind {
+    package static var since: FeatureLevel { .first }
     package var tenantID: String { defaultTenantID }
     package var lane: RequestLane { .commands }
     package var byteCount: Int { 0 }

@@ -6,7 +6,7 @@ package import Records
 /// it does.
 package protocol InternalCommandKind: Hashable, Sendable, BinaryCodable {
     /// Given once and never again: some travel between nodes of different versions.
-    static var number: UInt8 { get }
+    static var number: UInt16 { get }
     /// Whether other groups, and nodes that do not lead, may send it.
     static var mayBeSent: Bool { get }
     /// Who still knows of it after it was not carried out.
@@ -60,7 +60,7 @@ package struct InternalCommand: Sendable {
 
     package init(_ content: any InternalCommandKind) { self.content = content }
 
-    package var number: UInt8 { type(of: content).number }
+    package var number: UInt16 { type(of: content).number }
     package var mayBeSent: Bool { type(of: content).mayBeSent }
     package var source: InternalCommandSource { type(of: content).source }
 
@@ -70,8 +70,10 @@ package struct InternalCommand: Sendable {
     }
 
     package func write(to writer: inout ByteWriter) {
-        writer.write(number)
-        content.write(to: &writer)
+        writer.writeVersioned {
+            $0.write(kind: number)
+            content.write(to: &$0)
+        }
     }
 }
 

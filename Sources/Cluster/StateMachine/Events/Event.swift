@@ -17,8 +17,10 @@ public struct Event: Sendable {
     public func apply(to state: any GroupState) throws { try content.apply(to: state) }
 
     public func write(to writer: inout ByteWriter) {
-        writer.write(number)
-        content.write(to: &writer)
+        writer.writeVersioned {
+            $0.write(number)
+            content.write(to: &$0)
+        }
     }
 }
 

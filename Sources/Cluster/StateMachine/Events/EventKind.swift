@@ -4,8 +4,8 @@ public import Records
 /// A fact. Events are what is replicated: the leader decides them, every replica applies them in the same order
 /// (state.md, section 1). A kind of event is one declaration: its number, its fields, and what it does to the rows.
 public protocol EventKind: Hashable, Sendable, BinaryCodable {
-    /// Its kind in the log, given once and never again: a changed form gets a new number. Each module has a
-    /// range (`Module`).
+    /// Its kind in the log, given once and never again: a form that changes other than by added fields gets a new
+    /// number. Each module has a range (`Module`).
     static var number: UInt64 { get }
     /// The feature level that the cluster must have before it is emitted: members of earlier releases would not know
     /// it. That of a new kind is one more than the last release supports (`Catalogue.featureLevel`).
@@ -60,6 +60,7 @@ public protocol InsertsRow: EventKind {
 }
 
 extension InsertsRow {
+    public static var shape: [FieldShape]? { Row.shape }
     public func write(to writer: inout ByteWriter) { row.write(to: &writer) }
     public init(from reader: inout ByteReader) throws { self.init(try Row(from: &reader)) }
     public func apply(to state: any GroupState) throws { try state.insert(row) }
@@ -74,6 +75,7 @@ public protocol ReplacesRow: EventKind {
 }
 
 extension ReplacesRow {
+    public static var shape: [FieldShape]? { Row.shape }
     public func write(to writer: inout ByteWriter) { row.write(to: &writer) }
     public init(from reader: inout ByteReader) throws { self.init(try Row(from: &reader)) }
     public func apply(to state: any GroupState) throws { try state.rows(Row.self).update(row.id) { $0 = row } }
@@ -88,6 +90,7 @@ public protocol RemovesRow: EventKind {
 }
 
 extension RemovesRow {
+    public static var shape: [FieldShape]? { nil }
     public func write(to writer: inout ByteWriter) { writer.write(key) }
     public init(from reader: inout ByteReader) throws { self.init(try reader.key()) }
     public func apply(to state: any GroupState) throws { try state.rows(Row.self).remove(key) }

@@ -55,7 +55,7 @@ package struct QuarantineLifted: EventKind, FieldCoded {
 
 /// Puts aside what no module knows more of.
 struct PutAside: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 102
+    static let number: UInt16 = 102
     static let source = InternalCommandSource.leader
     static let blank = Self()
 

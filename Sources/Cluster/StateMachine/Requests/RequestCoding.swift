@@ -50,12 +50,12 @@ extension ByteReader {
 
 extension Receipt: PackedValue {
     public func write(to writer: inout ByteWriter) {
-        writer.write(kind)
+        writer.write(kind: kind)
         writer.write(list: numbers)
     }
 
     public init(from reader: inout ByteReader) throws {
-        self.init(kind: try reader.byte(), numbers: try reader.list { try $0.int64() })
+        self.init(kind: try reader.kind(), numbers: try reader.list { try $0.int64() })
     }
 }
 

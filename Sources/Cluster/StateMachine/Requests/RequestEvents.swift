@@ -80,7 +80,7 @@ extension InternalCommand {
 }
 
 struct ForgetRequests: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 100
+    static let number: UInt16 = 100
     static let blank = Self()
 
     var lane = RequestLane.client
@@ -101,7 +101,7 @@ struct ForgetRequests: InternalCommandKind, FieldCoded {
 }
 
 struct CloseSubmissions: InternalCommandKind {
-    static let number: UInt8 = 101
+    static let number: UInt16 = 101
 
     var gateway: GatewayID
     var below: UInt64

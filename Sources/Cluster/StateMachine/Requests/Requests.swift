@@ -95,16 +95,16 @@ public enum RequestLane: UInt8, NumberedWord, CaseIterable {
 /// What a request made: as much as is needed to answer it again from the state. Never what users brought along.
 public struct Receipt: Hashable, Sendable {
     /// What the numbers say. The kind of command that leaves a receipt reads it.
-    package let kind: UInt8
+    package let kind: UInt16
     /// Keys, mostly.
     package let numbers: [Int64]
 
-    package init(kind: UInt8, numbers: [Int64]) {
+    package init(kind: UInt16, numbers: [Int64]) {
         self.kind = kind
         self.numbers = numbers
     }
 
-    private static let madeKind: UInt8 = 4
+    private static let madeKind: UInt16 = 4
 
     /// There was nothing to say but that it is done.
     package static let done = Receipt(kind: 0, numbers: [])

@@ -51,29 +51,43 @@ package enum GroupQuery: Hashable, Sendable {
         }
     }
 
+    private var fields: [ViewField] {
+        switch self {
+        case .search(let request): request.view.fields
+        case .row(let view, _): view.fields
+        case .resource, .quarantines, .usage: []
+        }
+    }
+
+    /// A result as it is sent to another node, which may run the previous release: without added fields that are null.
+    package func trimmed(_ result: Result) -> Result {
+        guard let least = fields.firstIndex(where: \.isAdded) else { return result }
+        var result = result
+        result.page.rows = result.page.rows.map { row in
+            let end = row.values.lastIndex { $0 != .null } ?? 0
+            return ViewRow(values: Array(row.values.prefix(max(least, end + 1))))
+        }
+        return result
+    }
+
     /// Reads what another node has found.
     ///
     /// - Throws: `DecodingFailure`, also for rows that are not those of the view that was asked for.
     package func result(from reader: inout ByteReader) throws -> Result {
-        let width =
-            switch self {
-            case .search(let request): request.view.fields.count
-            case .row(let view, _): view.fields.count
-            case .resource, .quarantines, .usage: 0
-            }
+        let (least, width) = (fields.count { !$0.isAdded }, fields.count)
         var result = Result()
         result.page.rows = try reader.list { reader in
             let values = try reader.values()
-            guard values.count == width, case .integer? = values.first else {
+            guard (least...width).contains(values.count), case .integer? = values.first else {
                 throw DecodingFailure("Expected a row of \(width) values with its key first, but got \(values.count)")
             }
-            return ViewRow(values: values)
+            return ViewRow(values: values + repeatElement(.null, count: width - values.count))
         }
         result.page.totalItems = Int(try reader.int32())
         result.page.hasMoreTotalItems = try reader.bool()
         result.page.isCutShort = try reader.bool()
         result.resource = try reader.optional { try $0.byteArray() }
-        result.quarantines = try reader.list { try QuarantineRecord(from: &$0) }
+        result.quarantines = try reader.readVersioned { try $0.list { try QuarantineRecord(from: &$0) } }
         result.usage = TenantUsage(runningInstances: try reader.int64(), storedBytes: try reader.int64())
         return result
     }
@@ -87,7 +101,7 @@ extension GroupQuery.Result {
         writer.write(page.hasMoreTotalItems)
         writer.write(page.isCutShort)
         writer.write(resource) { $0.write($1) }
-        writer.write(list: quarantines)
+        writer.writeVersioned { $0.write(list: quarantines) }
         writer.write(usage.runningInstances)
         writer.write(usage.storedBytes)
     }

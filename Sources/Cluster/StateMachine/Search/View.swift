@@ -133,6 +133,8 @@ package struct ViewField: Hashable, Sendable {
     package let uses: ViewUses
     /// Words that a filter may name although the type has others.
     package let documentedWords: [String]?
+    /// Whether it shows a field that a later release added. Such fields come last, and are nullable.
+    package let isAdded: Bool
 
     package init(
         _ name: String,
@@ -140,11 +142,13 @@ package struct ViewField: Hashable, Sendable {
         isNullable: Bool = false,
         from source: ViewSource = .own(),
         in uses: ViewUses = .all,
-        documented words: String? = nil
+        documented words: String? = nil,
+        isAdded: Bool = false
     ) {
+        self.isAdded = isAdded
         self.name = name
         self.type = type
-        self.isNullable = isNullable
+        self.isNullable = isNullable || isAdded
         self.source = source
         self.uses = uses
         self.documentedWords = words.map { $0.split(whereSeparator: \.isWhitespace).map(String.init) }

@@ -1,6 +1,6 @@
 public import Records
 
-/// What all members of a cluster can do. A release supports the levels up to that of its newest kind of event; the
+/// What all members of a cluster can do. A release supports the levels up to that of its newest declaration; the
 /// cluster has one level, which is raised once every member supports a higher one, and never goes back. What is newer
 /// than it is not emitted, so that no member ever meets an event that it does not know.
 public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -13,6 +13,29 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
 
     public static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
     public var description: String { String(rawValue) }
+}
+
+extension FeatureLevel: ExpressibleByIntegerLiteral {
+    public init(integerLiteral value: UInt32) { self.init(value) }
+}
+
+extension FeatureLevel {
+    /// The level of the newest added field that has a value.
+    init(neededBy value: some BinaryCodable) {
+        var writer = ByteWriter()
+        writer.writeVersioned { value.write(to: &$0) }
+        self.init(writer.neededLevel)
+    }
+}
+
+extension Rejection {
+    init(needs needed: FeatureLevel, has level: FeatureLevel) {
+        self.init(
+            .invalidState,
+            "This request needs feature level \(needed), but the cluster is at level \(level). Upgrade all nodes, then "
+                + "try again. 'thalweg cluster status' shows which nodes still run the older version."
+        )
+    }
 }
 
 extension FeatureLevel: FieldValue {
@@ -44,7 +67,7 @@ package struct UnsupportedFeatureLevel: Error, Hashable, Sendable, CustomStringC
     package let supported: FeatureLevel
 
     package var description: String {
-        "Expected a cluster of feature level \(supported) or lower, but it has \(found): all its members run a newer "
-            + "version of thalweg. Start this node with theirs"
+        "The cluster is at feature level \(found), but this version of Thalweg supports only level \(supported). "
+            + "Start this node with the version that the other members run."
     }
 }

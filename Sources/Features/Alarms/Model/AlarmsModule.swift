@@ -15,7 +15,7 @@ extension Module {
 
 /// Makes all of some changes to the cluster's `AlarmBook`, or none.
 package struct ChangeAlarms: CommandKind, FieldCoded {
-    package static let number: UInt8 = 160
+    package static let number: UInt16 = 160
     package static let name = "CHANGE_ALARMS"
     package static let blank = Self([], at: 0)
     private static let changeLimit = AlarmBook.alarmLimit * (AlarmBook.channelLimit + 2)

@@ -22,7 +22,7 @@ package enum ChangeIdentity: Hashable, Sendable {
 }
 
 extension ChangeIdentity: CommandKind {
-    package static let number: UInt8 = 170
+    package static let number: UInt16 = 170
     package static let name = "CHANGE_IDENTITY"
 
     package var group: GroupID { .cluster }

@@ -80,7 +80,7 @@ package final class ObjectUpkeep: ModuleRuntime {
 
 /// Does some of what is due. What is left is due again.
 struct TidyObjects: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 200
+    static let number: UInt16 = 200
     static let source = InternalCommandSource.state
     static let blank = Self(time: 0)
     /// Rows may be large.

@@ -99,7 +99,7 @@ extension GroupState {
 
 /// Creates a connection, or replaces all of it: so nobody can point a secret that they do not know at another address.
 package struct SaveConnection: CommandKind, FieldCoded {
-    package static let number: UInt8 = 192
+    package static let number: UInt16 = 192
     package static let name = "SAVE_CONNECTION"
     package static let blank = Self(.blank)
     private static let tenantLimit = 1_000
@@ -142,7 +142,7 @@ package struct SaveConnection: CommandKind, FieldCoded {
 
 /// Takes a connection away; jobs that name it fail from then on.
 package struct RemoveConnection: CommandKind, FieldCoded {
-    package static let number: UInt8 = 193
+    package static let number: UInt16 = 193
     package static let name = "REMOVE_CONNECTION"
     package static let blank = Self("", tenantID: "")
 
@@ -178,7 +178,7 @@ package struct RemoveConnection: CommandKind, FieldCoded {
 
 /// A node has given a connection to a job.
 package struct NoteConnectionUse: CommandKind, FieldCoded {
-    package static let number: UInt8 = 194
+    package static let number: UInt16 = 194
     package static let name = "NOTE_CONNECTION_USE"
     package static let blank = Self(Key(0), by: "")
     private static let userLimit = 100

@@ -5,7 +5,7 @@ package import Records
 
 /// What the group of a job says of it to whoever holds its lease. Routes act on this, never on what a runner claims.
 package struct JobClaim: AnswerKind, FieldCoded {
-    package static let number: UInt8 = 190
+    package static let number: UInt16 = 190
     package static let blank = JobClaim()
 
     package var type = ""
@@ -86,7 +86,7 @@ extension GroupState {
 
 /// Checks that a lease is the present one of its job. It changes nothing.
 package struct ShowClaim: CommandKind, FieldCoded {
-    package static let number: UInt8 = 190
+    package static let number: UInt16 = 190
     package static let name = "SHOW_CLAIM"
     package static let blank = Self(.blank)
 

@@ -130,7 +130,7 @@ package struct AppendJobLog: CommandKind, FieldCoded {
         }
     }
 
-    package static let number: UInt8 = 191
+    package static let number: UInt16 = 191
     package static let name = "APPEND_JOB_LOG"
     package static let blank = Self(.blank, [], retention: 0)
     /// Pieces of one command.

@@ -73,7 +73,7 @@ extension GroupState {
 
 /// A node takes a lock for a job, or extends it. The answer is the holder's key; `invalidState` says that it is taken.
 package struct AcquireLock: CommandKind, FieldCoded {
-    package static let number: UInt8 = 195
+    package static let number: UInt16 = 195
     package static let name = "ACQUIRE_LOCK"
     package static let blank = Self(.blank, permits: 1, timeToLive: 0)
     package static let permitLimit: Int32 = 1_000
@@ -116,7 +116,7 @@ package struct AcquireLock: CommandKind, FieldCoded {
 
 /// A node frees what these holders have. Those that have nothing are passed over.
 package struct ReleaseLocks: CommandKind, FieldCoded {
-    package static let number: UInt8 = 196
+    package static let number: UInt16 = 196
     package static let name = "RELEASE_LOCKS"
     package static let blank = Self([])
 

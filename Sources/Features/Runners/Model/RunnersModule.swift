@@ -45,7 +45,7 @@ package final class RunnerUpkeep: ModuleRuntime {
 
 /// Takes away some of the logs and locks whose time is over. What is left is due again.
 struct DropExpired: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 190
+    static let number: UInt16 = 190
     static let source = InternalCommandSource.state
     static let blank = Self(time: 0)
     private static let rowLimit = 200

@@ -4,7 +4,7 @@ package import StateMachine
 
 /// A node adds what it has noted to the audit log. The group gives each entry its place and its hash.
 package struct AppendAudit: CommandKind, FieldCoded {
-    package static let number: UInt8 = 171
+    package static let number: UInt16 = 171
     package static let name = "APPEND_AUDIT_LOG"
     package static let blank = Self([])
     /// Entries of one command.

@@ -13,7 +13,7 @@ extension Access {
 
 /// Creates a collection, or replaces its settings.
 package struct SaveCollection: CommandKind, FieldCoded {
-    package static let number: UInt8 = 202
+    package static let number: UInt16 = 202
     package static let name = "SAVE_COLLECTION"
     package static let blank = Self(.blank)
 
@@ -63,7 +63,7 @@ package struct SaveCollection: CommandKind, FieldCoded {
 
 /// Takes away a collection that is empty.
 package struct DeleteCollection: CommandKind, FieldCoded {
-    package static let number: UInt8 = 203
+    package static let number: UInt16 = 203
     package static let name = "DELETE_COLLECTION"
     package static let blank = Self("", tenantID: "")
 

@@ -28,7 +28,7 @@ package struct WriteCondition: Hashable, Sendable {
 
 /// What the group has added to a version that it was given.
 package struct StoredVersion: AnswerKind, FieldCoded {
-    package static let number: UInt8 = 200
+    package static let number: UInt16 = 200
     package static let blank = Self(.blank)
 
     private var key: Key
@@ -67,7 +67,7 @@ package struct StoredVersion: AnswerKind, FieldCoded {
 
 /// Adds a version to an object, and makes the object and its collection if need be.
 package struct StoreObject: CommandKind, FieldCoded {
-    package static let number: UInt8 = 200
+    package static let number: UInt16 = 200
     package static let name = "STORE_OBJECT"
     package static let blank = Self(.blank)
 
@@ -170,7 +170,7 @@ package struct StoreObject: CommandKind, FieldCoded {
 
 /// Takes an object away with all its versions, or one version that is not the latest.
 package struct DeleteObject: CommandKind, FieldCoded {
-    package static let number: UInt8 = 201
+    package static let number: UInt16 = 201
     package static let name = "DELETE_OBJECT"
     package static let blank = Self(ObjectName())
 

@@ -11,7 +11,7 @@ extension UploadRecord {
 
 /// A node is about to store chunks. Answered with the key of the upload.
 package struct BeginUpload: CommandKind, FieldCoded {
-    package static let number: UInt8 = 204
+    package static let number: UInt16 = 204
     package static let name = "BEGIN_UPLOAD"
     package static let blank = Self()
 
@@ -31,7 +31,7 @@ package struct BeginUpload: CommandKind, FieldCoded {
 
 /// The node is still at it. An upload that has ended never comes back: its chunks may be gone.
 package struct RenewUpload: CommandKind, FieldCoded {
-    package static let number: UInt8 = 205
+    package static let number: UInt16 = 205
     package static let name = "RENEW_UPLOAD"
     package static let blank = Self(Key(0))
 
@@ -55,7 +55,7 @@ package struct RenewUpload: CommandKind, FieldCoded {
 
 /// What was not committed of an upload by now never will be.
 package struct EndUpload: CommandKind, FieldCoded {
-    package static let number: UInt8 = 206
+    package static let number: UInt16 = 206
     package static let name = "END_UPLOAD"
     package static let blank = Self(Key(0))
 

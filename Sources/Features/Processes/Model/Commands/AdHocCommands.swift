@@ -78,7 +78,7 @@ extension Command.ActivateAdHocElements.Element: BinaryCodable {
 }
 
 extension Command.ActivateAdHocElements: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 40
+    package static let number: UInt16 = 40
     package static let name = "ACTIVATE_AD_HOC_SUB_PROCESS_ELEMENTS"
     package static let blank = Self(key: Key(0), elements: [])
 
@@ -98,7 +98,7 @@ extension Command.ActivateAdHocElements: EngineCommand, FieldCoded {
 }
 
 extension Command.CompleteAdHocJob: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 41
+    package static let number: UInt16 = 41
     package static let name = "COMPLETE_AD_HOC_SUB_PROCESS_JOB"
     package static let blank = Self(key: Key(0))
 

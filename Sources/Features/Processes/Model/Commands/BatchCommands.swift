@@ -81,7 +81,7 @@ package enum BatchAction: UInt8, NumberedWord {
 // MARK: What they are and do
 
 extension Command.CreateBatchOperation: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 120
+    package static let number: UInt16 = 120
     package static let name = "CREATE_BATCH_OPERATION"
     package static let blank = Self(.cancel)
 
@@ -100,7 +100,7 @@ extension Command.CreateBatchOperation: EngineCommand, FieldCoded {
 }
 
 extension Command.AddBatchItems: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 121
+    package static let number: UInt16 = 121
     package static let name = "ADD_BATCH_OPERATION_ITEMS"
     package static let blank = Self(to: Key(0), [], isLast: false)
 
@@ -119,7 +119,7 @@ extension Command.AddBatchItems: EngineCommand, FieldCoded {
 }
 
 extension Command.ControlBatchOperation: EngineCommand, FieldCoded {
-    static let number: UInt8 = 122
+    static let number: UInt16 = 122
     static let name = "CONTROL_BATCH_OPERATION"
     static let blank = Self()
 
@@ -139,7 +139,7 @@ extension Command.ControlBatchOperation: EngineCommand, FieldCoded {
 
 /// Does for one item what its batch operation is for: all of it, or nothing.
 struct ActOnBatchItem: DueCommand {
-    static let number: UInt8 = 120
+    static let number: UInt16 = 120
     static let kind = ExecutionMark.Kind.batchItem
 
     let key: Key
@@ -152,7 +152,7 @@ struct ActOnBatchItem: DueCommand {
 }
 
 struct FailBatchItem: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 121
+    static let number: UInt16 = 121
     static let source = InternalCommandSource.state
     static let blank = Self()
 
@@ -171,7 +171,7 @@ struct FailBatchItem: EngineInternalCommand, FieldCoded {
 
 /// Marks the next items of an operation that was cancelled.
 struct CancelBatchItems: DueCommand {
-    static let number: UInt8 = 122
+    static let number: UInt16 = 122
     static let kind = ExecutionMark.Kind.none
 
     let key: Key
@@ -181,7 +181,7 @@ struct CancelBatchItems: DueCommand {
 
 /// Removes the next items of an operation that has ended long ago, or that never began.
 struct RemoveBatchItems: DueCommand {
-    static let number: UInt8 = 123
+    static let number: UInt16 = 123
     static let kind = ExecutionMark.Kind.none
 
     let key: Key

@@ -94,7 +94,7 @@ extension MappingInstruction: FieldCoded {
 // MARK: What they are and do
 
 extension Command.ModifyInstance: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 50
+    package static let number: UInt16 = 50
     package static let name = "MODIFY_PROCESS_INSTANCE"
     package static let blank = Self()
 
@@ -119,7 +119,7 @@ extension Command.ModifyInstance: EngineCommand, FieldCoded {
 }
 
 extension Command.MigrateInstance: EngineCommand, FieldCoded {
-    static let number: UInt8 = 51
+    static let number: UInt16 = 51
     static let name = "MIGRATE_PROCESS_INSTANCE"
     static let blank = Self()
 
@@ -137,7 +137,7 @@ extension Command.MigrateInstance: EngineCommand, FieldCoded {
 }
 
 extension Command.SuspendInstance: EngineCommand, FieldCoded {
-    static let number: UInt8 = 52
+    static let number: UInt16 = 52
     static let name = "SUSPEND_PROCESS_INSTANCE"
     static let blank = Self()
 
@@ -155,7 +155,7 @@ extension Command.SuspendInstance: EngineCommand, FieldCoded {
 }
 
 extension Command.ResumeInstance: EngineCommand, FieldCoded {
-    static let number: UInt8 = 53
+    static let number: UInt16 = 53
     static let name = "RESUME_PROCESS_INSTANCE"
     static let blank = Self()
 
@@ -171,7 +171,7 @@ extension Command.ResumeInstance: EngineCommand, FieldCoded {
 }
 
 extension Command.AssignBusinessID: EngineCommand, FieldCoded {
-    static let number: UInt8 = 185
+    static let number: UInt16 = 185
     static let name = "ASSIGN_BUSINESS_ID"
     static let blank = Self()
 

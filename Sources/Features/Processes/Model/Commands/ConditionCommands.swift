@@ -24,7 +24,7 @@ extension Command {
 }
 
 extension Command.EvaluateConditions: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 30
+    package static let number: UInt16 = 30
     package static let name = "EVALUATE_CONDITIONS"
     package static let blank = Self()
 
@@ -76,7 +76,7 @@ extension Answer {
 }
 
 extension Answer.ConditionsEvaluated: AnswerKind {
-    package static let number: UInt8 = 30
+    package static let number: UInt16 = 30
 
     package var receipt: Receipt? {
         .evaluation(key, instances: instances.map { ($0.definitionKey, $0.instanceKey) })

@@ -10,7 +10,7 @@ extension Command {
 }
 
 extension Command.DeleteResource: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 54
+    package static let number: UInt16 = 54
     package static let name = "DELETE_RESOURCE"
     package static let blank = Self()
 

@@ -32,7 +32,7 @@ extension Command {
 }
 
 extension Command.EvaluateExpression: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 55
+    package static let number: UInt16 = 55
     package static let name = "EVALUATE_EXPRESSION"
     package static let blank = Self("", tenantID: "")
 
@@ -68,7 +68,7 @@ extension Answer {
 }
 
 extension Answer.Evaluation: AnswerKind {
-    package static let number: UInt8 = 50
+    package static let number: UInt16 = 50
     package var receipt: Receipt? { nil }
 
     package func write(to writer: inout ByteWriter) {

@@ -90,7 +90,7 @@ extension Command {
 // MARK: What they are and do
 
 extension Command.Deploy: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 0
+    package static let number: UInt16 = 0
     package static let name = "CREATE_DEPLOYMENT"
     package static let blank = Self()
 
@@ -110,7 +110,7 @@ extension Command.Deploy: EngineCommand, FieldCoded {
 }
 
 extension Command.CreateInstance: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 1
+    package static let number: UInt16 = 1
     package static let name = "CREATE_PROCESS_INSTANCE"
     package static let blank = Self(definition: .key(Key(0)), tenantID: "")
 
@@ -151,7 +151,7 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
 }
 
 extension Command.CancelInstance: EngineCommand, FieldCoded {
-    static let number: UInt8 = 2
+    static let number: UInt16 = 2
     static let name = "CANCEL_PROCESS_INSTANCE"
     static let blank = Self()
 
@@ -167,7 +167,7 @@ extension Command.CancelInstance: EngineCommand, FieldCoded {
 }
 
 extension Command.SetVariables: EngineCommand, FieldCoded {
-    static let number: UInt8 = 11
+    static let number: UInt16 = 11
     static let name = "SET_VARIABLES"
     static let blank = Self()
 
@@ -186,7 +186,7 @@ extension Command.SetVariables: EngineCommand, FieldCoded {
 }
 
 extension Command.ResolveIncident: EngineCommand, FieldCoded {
-    static let number: UInt8 = 10
+    static let number: UInt16 = 10
     static let name = "RESOLVE_INCIDENT"
     static let blank = Self()
 
@@ -202,7 +202,7 @@ extension Command.ResolveIncident: EngineCommand, FieldCoded {
 }
 
 extension Command.LiftQuarantine: EngineCommand, FieldCoded {
-    static let number: UInt8 = 16
+    static let number: UInt16 = 16
     static let name = "LIFT_QUARANTINE"
     static let blank = Self()
 

@@ -14,7 +14,7 @@ extension Command {
 }
 
 extension Command.DeleteInstance: EngineCommand, FieldCoded {
-    static let number: UInt8 = 123
+    static let number: UInt16 = 123
     static let name = "DELETE_PROCESS_INSTANCE"
     static let blank = Self()
 
@@ -32,7 +32,7 @@ extension Command.DeleteInstance: EngineCommand, FieldCoded {
 
 /// Deletions that are older than any history.
 struct ForgetDeletions: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 124
+    static let number: UInt16 = 124
     static let source = InternalCommandSource.state
     static let blank = Self()
 

@@ -133,7 +133,7 @@ extension JobCommand {
 // MARK: What they are and do
 
 extension Command.ActivateJobs: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 3
+    package static let number: UInt16 = 3
     package static let name = "ACTIVATE_JOBS"
     package static let blank = Self(type: "", worker: "", timeoutMilliseconds: 1, limit: 1, tenantIDs: [])
 
@@ -170,7 +170,7 @@ extension Command.ActivateJobs: EngineCommand, FieldCoded {
 }
 
 extension Command.CompleteJob: EngineCommand, FieldCoded {
-    static let number: UInt8 = 4
+    static let number: UInt16 = 4
     static let name = "COMPLETE_JOB"
     static let blank = Self()
 
@@ -189,7 +189,7 @@ extension Command.CompleteJob: EngineCommand, FieldCoded {
 }
 
 extension Command.FailJob: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 5
+    package static let number: UInt16 = 5
     package static let name = "FAIL_JOB"
     package static let blank = Self(retries: 0)
 
@@ -211,7 +211,7 @@ extension Command.FailJob: EngineCommand, FieldCoded {
 }
 
 extension Command.ThrowJobError: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 6
+    package static let number: UInt16 = 6
     package static let name = "THROW_JOB_ERROR"
     package static let blank = Self(errorCode: "")
 
@@ -232,7 +232,7 @@ extension Command.ThrowJobError: EngineCommand, FieldCoded {
 }
 
 extension Command.JobChange: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 7
+    package static let number: UInt16 = 7
     package static let name = "UPDATE_JOB"
     package static let blank = Self()
 

@@ -15,7 +15,7 @@ extension Command {
 }
 
 extension Command.ChangeLayout: EngineCommand, FieldCoded {
-    static let number: UInt8 = 125
+    static let number: UInt16 = 125
     static let name = "CHANGE_PLACEMENT"
     static let blank = Self()
 
@@ -38,7 +38,7 @@ extension Answer {
     /// The request belongs to another group: its slot is there, or its idempotency key was handed on. Nothing was done;
     /// the gateway asks there. Clients never see it.
     package struct Redirection: AnswerKind {
-        package static let number: UInt8 = 51
+        package static let number: UInt16 = 51
 
         package let group: GroupID
         /// The instance whose result is awaited, if a receipt says that the request has made it in that group.

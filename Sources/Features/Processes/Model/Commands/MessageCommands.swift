@@ -58,7 +58,7 @@ extension Command {
 // MARK: What they are and do
 
 extension Command.PublishMessage: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 8
+    package static let number: UInt16 = 8
     package static let name = "PUBLISH_MESSAGE"
     package static let blank = Self(name: "", tenantID: "")
 
@@ -82,7 +82,7 @@ extension Command.PublishMessage: EngineCommand, FieldCoded {
 }
 
 extension Command.CorrelateMessage: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 9
+    package static let number: UInt16 = 9
     package static let name = "CORRELATE_MESSAGE"
     package static let blank = Self(name: "", tenantID: "")
 

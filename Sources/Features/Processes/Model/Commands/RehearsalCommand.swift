@@ -30,7 +30,7 @@ extension Command {
 }
 
 extension Command.RehearseChange: CommandKind, FieldCoded {
-    package static let number: UInt8 = 124
+    package static let number: UInt16 = 124
     package static let name = "REHEARSE_CHANGE"
     package static let blank = Self(Key(0), Command.CreateBatchOperation.blank)
 
@@ -127,7 +127,7 @@ extension Answer.ChangeForecast {
 }
 
 extension Answer.ChangeForecast: AnswerKind {
-    package static let number: UInt8 = 45
+    package static let number: UInt16 = 45
     package var receipt: Receipt? { nil }
 
     package func write(to writer: inout ByteWriter) {

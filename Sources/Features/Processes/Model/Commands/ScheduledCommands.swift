@@ -68,7 +68,7 @@ extension DueCommand {
 }
 
 struct TriggerTimer: DueCommand {
-    static let number: UInt8 = 3
+    static let number: UInt16 = 3
     static let kind = ExecutionMark.Kind.timer
 
     let key: Key
@@ -83,7 +83,7 @@ struct TriggerTimer: DueCommand {
 
 /// The budget of the timer's instance is used up for now.
 struct PutOffTimer: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 4
+    static let number: UInt16 = 4
     static let source = InternalCommandSource.state
     static let blank = Self()
 
@@ -101,7 +101,7 @@ struct PutOffTimer: EngineInternalCommand, FieldCoded {
 }
 
 struct ExpireJob: DueCommand {
-    static let number: UInt8 = 5
+    static let number: UInt16 = 5
     static let kind = ExecutionMark.Kind.job
 
     let key: Key
@@ -110,7 +110,7 @@ struct ExpireJob: DueCommand {
 }
 
 struct ExpireMessage: DueCommand {
-    static let number: UInt8 = 6
+    static let number: UInt16 = 6
     static let kind = ExecutionMark.Kind.messageExpiry
 
     let key: Key
@@ -119,7 +119,7 @@ struct ExpireMessage: DueCommand {
 }
 
 struct ContinueSteps: DueCommand {
-    static let number: UInt8 = 7
+    static let number: UInt16 = 7
     static let kind = ExecutionMark.Kind.continuation
 
     let key: Key
@@ -132,7 +132,7 @@ struct ContinueSteps: DueCommand {
 // MARK: What is said once
 
 struct ReturnJob: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 2
+    static let number: UInt16 = 2
     static let mayBeSent = true
     static let blank = Self()
 
@@ -149,7 +149,7 @@ struct ReturnJob: EngineInternalCommand, FieldCoded {
 }
 
 struct ReceiveTransfer: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 0
+    static let number: UInt16 = 0
     static let mayBeSent = true
     static let blank = Self()
 
@@ -172,7 +172,7 @@ struct ReceiveTransfer: EngineInternalCommand, FieldCoded {
 }
 
 struct AcknowledgeTransfer: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 1
+    static let number: UInt16 = 1
     static let mayBeSent = true
     static let blank = Self()
 
@@ -199,7 +199,7 @@ struct AcknowledgeTransfer: EngineInternalCommand, FieldCoded {
 }
 
 struct PassOverGroup: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 99
+    static let number: UInt16 = 99
     static let source = InternalCommandSource.leader
     static let blank = Self()
 
@@ -220,7 +220,7 @@ struct PassOverGroup: EngineInternalCommand, FieldCoded {
 
 /// Puts aside what the engine knows more of than its mark: instances get an incident.
 struct QuarantineCommand: EngineInternalCommand, FieldCoded {
-    static let number: UInt8 = 8
+    static let number: UInt16 = 8
     static let source = InternalCommandSource.leader
     static let blank = Self(subject: .command(0))
 

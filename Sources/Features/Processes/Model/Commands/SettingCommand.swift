@@ -25,7 +25,7 @@ extension Command {
 }
 
 extension Command.ChangeSetting: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 56
+    package static let number: UInt16 = 56
     package static let name = "CHANGE_SETTING"
     package static let blank = Self()
 

@@ -21,7 +21,7 @@ extension Command {
 }
 
 extension Command.BroadcastSignal: EngineCommand, FieldCoded {
-    package static let number: UInt8 = 17
+    package static let number: UInt16 = 17
     package static let name = "BROADCAST_SIGNAL"
     package static let blank = Self()
 

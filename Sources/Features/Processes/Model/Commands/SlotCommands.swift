@@ -23,7 +23,7 @@ extension Command {
 }
 
 extension Command.MoveSlots: EngineCommand, FieldCoded {
-    static let number: UInt8 = 126
+    static let number: UInt16 = 126
     static let name = "MOVE_SLOTS"
     static let blank = Self()
 
@@ -41,7 +41,7 @@ extension Command.MoveSlots: EngineCommand, FieldCoded {
 }
 
 extension Command.RetireGroup: EngineCommand, FieldCoded {
-    static let number: UInt8 = 127
+    static let number: UInt16 = 127
     static let name = "RETIRE_GROUP"
     static let blank = Self()
 

@@ -91,7 +91,7 @@ extension Command {
 // MARK: What they are and do
 
 extension Command.AssignUserTask: EngineCommand, FieldCoded {
-    static let number: UInt8 = 12
+    static let number: UInt16 = 12
     static let name = "ASSIGN_USER_TASK"
     static let blank = Self()
 
@@ -110,7 +110,7 @@ extension Command.AssignUserTask: EngineCommand, FieldCoded {
 }
 
 extension Command.UnassignUserTask: EngineCommand, FieldCoded {
-    static let number: UInt8 = 13
+    static let number: UInt16 = 13
     static let name = "UNASSIGN_USER_TASK"
     static let blank = Self()
 
@@ -126,7 +126,7 @@ extension Command.UnassignUserTask: EngineCommand, FieldCoded {
 }
 
 extension Command.UserTaskChange: EngineCommand {
-    package static let number: UInt8 = 14
+    package static let number: UInt16 = 14
     package static let name = "UPDATE_USER_TASK"
 
     package func write(to writer: inout ByteWriter) {
@@ -157,7 +157,7 @@ extension Command.UserTaskChange: EngineCommand {
 }
 
 extension Command.CompleteUserTask: EngineCommand, FieldCoded {
-    static let number: UInt8 = 15
+    static let number: UInt16 = 15
     static let name = "COMPLETE_USER_TASK"
     static let blank = Self()
 
@@ -176,7 +176,7 @@ extension Command.CompleteUserTask: EngineCommand, FieldCoded {
 }
 
 extension Command.CompleteTaskListener: EngineCommand {
-    package static let number: UInt8 = 111
+    package static let number: UInt16 = 111
     package static let name = "COMPLETE_TASK_LISTENER_JOB"
 
     package func write(to writer: inout ByteWriter) {

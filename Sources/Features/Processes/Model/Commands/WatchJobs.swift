@@ -16,7 +16,7 @@ struct WatchJobs: Hashable, Sendable {
 }
 
 extension WatchJobs: EngineCommand, FieldCoded {
-    static let number: UInt8 = 92
+    static let number: UInt16 = 92
     static let name = "WATCH_JOBS"
     static let blank = Self()
 

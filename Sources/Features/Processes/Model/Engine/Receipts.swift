@@ -3,14 +3,14 @@ import Identifiers
 /// What receipts of the engine's commands say.
 extension Receipt {
     private enum Kind {
-        static let deployment: UInt8 = 1
-        static let instance: UInt8 = 2
-        static let jobs: UInt8 = 3
-        static let correlation: UInt8 = 5
-        static let evaluation: UInt8 = 30
-        static let userTaskChange: UInt8 = 31
-        static let transfer: UInt8 = 32
-        static let redirection: UInt8 = 33
+        static let deployment: UInt16 = 1
+        static let instance: UInt16 = 2
+        static let jobs: UInt16 = 3
+        static let correlation: UInt16 = 5
+        static let evaluation: UInt16 = 30
+        static let userTaskChange: UInt16 = 31
+        static let transfer: UInt16 = 32
+        static let redirection: UInt16 = 33
     }
 
     /// One time that a job was handed out.
@@ -119,7 +119,7 @@ extension Receipt {
         }
     }
 
-    private func pair(_ wanted: UInt8) -> (Key, Key)? {
+    private func pair(_ wanted: UInt16) -> (Key, Key)? {
         kind == wanted && numbers.count >= 2 ? (Key(numbers[0]), Key(numbers[1])) : nil
     }
 

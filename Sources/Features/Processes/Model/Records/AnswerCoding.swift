@@ -1,7 +1,7 @@
 package import Records
 
 extension Answer.Deployment: AnswerKind, PackedValue {
-    package static let number: UInt8 = 1
+    package static let number: UInt16 = 1
 
     package var receipt: Receipt? {
         .deployment(key, definitions: keys, transfer: nil)
@@ -40,7 +40,7 @@ extension Answer.Deployment: AnswerKind, PackedValue {
 }
 
 extension Answer.InstanceCreated: AnswerKind {
-    package static let number: UInt8 = 2
+    package static let number: UInt16 = 2
     package var receipt: Receipt? { .instance(processInstanceKey, definition: definitionKey) }
 
     package func write(to writer: inout ByteWriter) {
@@ -144,7 +144,7 @@ extension ByteReader {
 }
 
 extension Answer.JobsActivated: AnswerKind {
-    package static let number: UInt8 = 3
+    package static let number: UInt16 = 3
 
     /// That there were no jobs is no answer yet: the request may be waiting for some.
     package var receipt: Receipt? {
@@ -157,7 +157,7 @@ extension Answer.JobsActivated: AnswerKind {
 }
 
 extension Answer.MessageCorrelated: AnswerKind {
-    package static let number: UInt8 = 5
+    package static let number: UInt16 = 5
     package var receipt: Receipt? { .correlation(message: key, processInstance: processInstanceKey) }
 
     package func write(to writer: inout ByteWriter) {
@@ -174,7 +174,7 @@ extension Answer.MessageCorrelated: AnswerKind {
 }
 
 extension Answer.ResultLost: AnswerKind {
-    package static let number: UInt8 = 7
+    package static let number: UInt16 = 7
     package var receipt: Receipt? { nil }
     package func write(to writer: inout ByteWriter) { writer.write(instance) }
     package init(from reader: inout ByteReader) throws { instance = try reader.key() }

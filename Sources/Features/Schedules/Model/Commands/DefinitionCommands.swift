@@ -5,7 +5,7 @@ package import StateMachine
 
 /// Creates a schedule, or gives it another definition. Runs under way go on; a pause stays.
 package struct SaveSchedule: ScheduleCommand {
-    package static let number: UInt8 = 180
+    package static let number: UInt16 = 180
     package static let name = "SAVE_SCHEDULE"
     package static let blank = Self(ScheduleAddress(), definition: [])
 
@@ -115,7 +115,7 @@ package struct SaveSchedule: ScheduleCommand {
 
 /// Removes a schedule and the rows of its runs. Instances that it has started go on.
 package struct DeleteSchedule: ScheduleCommand {
-    package static let number: UInt8 = 181
+    package static let number: UInt16 = 181
     package static let name = "DELETE_SCHEDULE"
     package static let blank = Self(ScheduleAddress())
 
@@ -152,7 +152,7 @@ package struct DeleteSchedule: ScheduleCommand {
 
 /// Creates, changes or removes a calendar.
 package struct ChangeCalendar: ScheduleCommand {
-    package static let number: UInt8 = 186
+    package static let number: UInt16 = 186
     package static let name = "CHANGE_CALENDAR"
     package static let blank = Self(ScheduleAddress(), definition: nil)
     private static let byteLimit = 1 << 20

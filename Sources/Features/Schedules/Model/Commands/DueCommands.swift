@@ -14,7 +14,7 @@ extension Transaction {
 
 /// Fires a schedule's instant and starts its next run, in one transaction.
 struct AdvanceSchedule: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 180
+    static let number: UInt16 = 180
     static let source = InternalCommandSource.state
     static let blank = Self()
 
@@ -45,7 +45,7 @@ struct AdvanceSchedule: InternalCommandKind, FieldCoded {
 
 /// Has the next schedules of a calendar take up its change.
 struct FollowCalendar: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 181
+    static let number: UInt16 = 181
     static let source = InternalCommandSource.state
     static let blank = Self()
     private static let page = 50
@@ -77,7 +77,7 @@ struct FollowCalendar: InternalCommandKind, FieldCoded {
 
 /// Pauses a schedule whose run has ended the process twice, or failed by a fault of ours. It reads no definition.
 struct HaltSchedule: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 182
+    static let number: UInt16 = 182
     static let source = InternalCommandSource.leader
     static let blank = Self()
 
@@ -126,7 +126,7 @@ struct HaltSchedule: InternalCommandKind, FieldCoded {
 
 /// Forgets events whose time is over.
 struct ForgetDeliveries: InternalCommandKind, FieldCoded {
-    static let number: UInt8 = 183
+    static let number: UInt16 = 183
     static let source = InternalCommandSource.state
     static let blank = Self()
 

@@ -5,7 +5,7 @@ package import StateMachine
 /// Says when a schedule will run, or one that is not saved would. It changes nothing; it is a command so that the
 /// answer comes from the clock and the time zones of the leader, which fires.
 package struct PreviewSchedule: ScheduleCommand {
-    package static let number: UInt8 = 187
+    package static let number: UInt16 = 187
     package static let name = "PREVIEW_SCHEDULE"
     package static let blank = Self(ScheduleAddress(), definition: [], from: nil, count: 0)
     /// The most instants of one answer.
@@ -84,7 +84,7 @@ package struct SchedulePreview: AnswerKind, FieldCoded {
         }
     }
 
-    package static let number: UInt8 = 181
+    package static let number: UInt16 = 181
     package static let blank = Self(items: [])
 
     package var items: [Item]

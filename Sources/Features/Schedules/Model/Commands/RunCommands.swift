@@ -5,7 +5,7 @@ package import StateMachine
 
 /// Pauses or resumes a schedule. While it is paused no instant fires and no queued run starts.
 package struct PauseSchedule: ScheduleCommand {
-    package static let number: UInt8 = 182
+    package static let number: UInt16 = 182
     package static let name = "PAUSE_OR_RESUME_SCHEDULE"
     package static let blank = Self(resuming: ScheduleAddress(), catchesUp: false)
 
@@ -55,7 +55,7 @@ package struct PauseSchedule: ScheduleCommand {
 
 /// Starts a run now, also of a schedule that is paused, and ahead of those that wait.
 package struct RunSchedule: ScheduleCommand {
-    package static let number: UInt8 = 183
+    package static let number: UInt16 = 183
     package static let name = "RUN_SCHEDULE"
     package static let blank = Self(ScheduleAddress(), variables: [], ignoresOverlap: false)
 
@@ -108,7 +108,7 @@ package struct RunSchedule: ScheduleCommand {
 
 /// Queues a run for each instant of a past span that has none waiting, running or completed.
 package struct BackfillSchedule: ScheduleCommand {
-    package static let number: UInt8 = 184
+    package static let number: UInt16 = 184
     package static let name = "BACKFILL_SCHEDULE"
     package static let blank = Self(ScheduleAddress(), from: "", until: "")
 

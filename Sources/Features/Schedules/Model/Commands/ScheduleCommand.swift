@@ -64,7 +64,7 @@ package struct ScheduleAnswer: AnswerKind, FieldCoded {
         package var word: String { "\(self)".uppercased() }
     }
 
-    package static let number: UInt8 = 180
+    package static let number: UInt16 = 180
     package static let blank = Self(key: Key(0))
 
     /// Of the schedule, calendar or run.

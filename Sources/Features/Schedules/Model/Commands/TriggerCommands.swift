@@ -6,7 +6,7 @@ package import StateMachine
 
 /// A node asks for the secret of a webhook, as it is stored: encrypted with a key that only nodes have.
 package struct ShowWebhookSecret: ScheduleCommand {
-    package static let number: UInt8 = 197
+    package static let number: UInt16 = 197
     package static let name = "SHOW_WEBHOOK_SECRET"
     package static let blank = Self(ScheduleAddress())
 
@@ -28,7 +28,7 @@ package struct ShowWebhookSecret: ScheduleCommand {
 
 /// The encrypted secret of a webhook.
 package struct WebhookSecret: AnswerKind, FieldCoded {
-    package static let number: UInt8 = 183
+    package static let number: UInt16 = 183
     package static let blank = Self(sealed: [])
 
     /// Empty if there is no such webhook, or it has no secret.
@@ -43,7 +43,7 @@ package struct WebhookSecret: AnswerKind, FieldCoded {
 /// A request to a schedule's webhook, signed as Standard Webhooks are. It comes from a stranger: the node that takes
 /// it calls `verify`, as only nodes can decrypt the secret (decision 168).
 package struct DeliverWebhook: ScheduleCommand {
-    package static let number: UInt8 = 188
+    package static let number: UInt16 = 188
     package static let name = "DELIVER_WEBHOOK"
     package static let blank = Self(ScheduleAddress(), id: "", timestamp: 0, body: [])
     /// Seconds by which a request may be early or late.
@@ -129,7 +129,7 @@ package struct DeliverWebhook: ScheduleCommand {
 /// A node has claimed a file for a schedule, and asks what is to become of it. It asks again until the run is over:
 /// the first time starts the run, whichever node asks.
 package struct OfferFile: ScheduleCommand {
-    package static let number: UInt8 = 189
+    package static let number: UInt16 = 189
     package static let name = "OFFER_FILE"
     package static let blank = Self(ScheduleAddress(), claim: "", fileName: "", path: "", size: 0, sha256: "")
 
@@ -214,7 +214,7 @@ package struct FileVerdict: AnswerKind, FieldCoded {
         case failed = 2
     }
 
-    package static let number: UInt8 = 182
+    package static let number: UInt16 = 182
     package static let blank = Self(.wait)
 
     package var place: Place
