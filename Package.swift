@@ -203,8 +203,8 @@ let targets: [Target] = [
         "Cluster/StateStore",
         .hot,
         uses: [
-            "Comparison", "Compression", "CProcessor", "Identifiers", "InstanceRecords", "JSON", "Records", "SQLite",
-            "StateMachine", "Waiting",
+            "ClusterState", "Comparison", "Compression", "CProcessor", "Identifiers", "InstanceRecords", "JSON",
+            "Records", "SQLite", "StateMachine", "Waiting",
         ]
     ),
     .tests("Cluster/BackupCoreTests", uses: ["BackupCore", "Identifiers", "Randomness"]),
@@ -243,8 +243,9 @@ let targets: [Target] = [
         uses: [
             "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "InstalledModules", "JSON",
             "Objects", "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk",
-            "SQLite", "StateStore",
-        ]
+            "SQLite", "StateMachine", "StateStore",
+        ],
+        exclude: ["Golden"]
     ),
 
     // MARK: Web

@@ -33,7 +33,9 @@ package struct RowLayout: Sendable {
             let table = statement.text(0)
             let position = Int32(columns[table]?.count ?? 0)
             columns[table, default: []].append(statement.text(2))
-            if firstAdded[table] == nil, !statement.isNull(5), statement.text(5) == "NULL" { firstAdded[table] = position }
+            if firstAdded[table] == nil, !statement.isNull(5), statement.text(5) == "NULL" {
+                firstAdded[table] = position
+            }
             if statement.int64(1) != 0 { withoutRowID.insert(table) }
             guard statement.int64(3) > 0 else { continue }
             if statement.text(4) != "INTEGER" { withoutRowID.insert(table) }

@@ -23,7 +23,14 @@ public final class Table: Sendable {
     /// The feature level that added it. It is empty until the cluster has that level.
     public let since: UInt32
 
-    public init(number: UInt64, name: String, key: [String], owner: Owner = .none, indexes: [Index] = [], since: UInt32 = 1) {
+    public init(
+        number: UInt64,
+        name: String,
+        key: [String],
+        owner: Owner = .none,
+        indexes: [Index] = [],
+        since: UInt32 = 1
+    ) {
         self.number = number
         self.name = name
         self.key = key

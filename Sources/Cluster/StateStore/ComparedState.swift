@@ -55,12 +55,12 @@ package final class ComparedState {
     /// - Throws: `SQLiteError`, `StateStoreError`.
     package init(_ file: StateFile) throws {
         database = try file.openReader(cacheBytes: 1 << 20)
-        let layouts = try RowLayout.read(database, numbers: file.schema.replicatedTables)
         try database.begin(.deferred)
         let (position, stored) = try PositionStatements.load(database)
+        let layouts = try RowLayout.read(database, numbers: file.schema.replicatedTables)
         index = position.appliedIndex
         self.stored = stored
-        tables = try file.schema.replicatedTables.map { name, _ in
+        tables = try file.schema.tableNames(at: Schema.featureLevel(at: database.userVersion())).map { name in
             guard let layout = layouts[name] else {
                 throw StateStoreError(.invalidRow, "Expected a table \(name), but there is none")
             }

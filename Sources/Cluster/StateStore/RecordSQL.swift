@@ -1,4 +1,5 @@
 import Records
+import StateMachine
 
 /// The form of a scan, without its values.
 struct ScanShape: Hashable {
@@ -26,29 +27,60 @@ struct ScanShape: Hashable {
 struct RecordSQL {
     let table: Table
     let columns: [Column]
+    /// How many of the columns the file has. The others are read as NULL.
+    let storedCount: Int
 
-    init(_ table: Table, _ columns: [Column]) {
+    /// - Parameter storedCount: nil for all.
+    init(_ table: Table, _ columns: [Column], storedCount: Int? = nil) {
         self.table = table
         self.columns = columns
+        self.storedCount = min(storedCount ?? .max, columns.count)
     }
 
-    private var columnList: String { columns.map(\.name).joined(separator: ", ") }
+    /// The same once the file has all columns of a feature level.
+    func widened(to level: FeatureLevel) -> RecordSQL {
+        RecordSQL(table, columns, storedCount: max(storedCount, columns.count { $0.since <= level.rawValue }))
+    }
+
+    /// The same for a file with so many columns.
+    func storing(_ count: Int) -> RecordSQL { RecordSQL(table, columns, storedCount: count) }
+
+    var storedColumns: ArraySlice<Column> { columns[..<storedCount] }
+    /// A bit for each stored column.
+    var storedMask: UInt64 { ~(UInt64.max << UInt64(storedCount)) }
+    var storedList: String { storedColumns.map(\.name).joined(separator: ", ") }
+
+    /// All columns, for reading.
+    var columnList: String {
+        (storedColumns.map(\.name) + columns[storedCount...].map { "NULL AS \($0.name)" }).joined(separator: ", ")
+    }
+
+    /// Whether the file has all columns that an index names.
+    func canHave(_ index: Index) -> Bool { !columns[storedCount...].contains { index.names($0.name) } }
+
     private var ofKey: String { table.key.map { "\($0) = ?" }.joined(separator: " AND ") }
 
     // MARK: Making
 
-    /// Makes the table and its indexes.
-    var creation: [String] { [tableCreation] + table.indexes.map { indexCreation($0) } }
-
     var tableCreation: String {
         let isRowID = table.key.count == 1 && columns.contains { $0.name == table.key[0] && $0.type == .integer }
-        var lines = columns.map { column in
+        var lines = storedColumns.map { column in
             if isRowID, column.name == table.key[0] { return "    \(column.name) INTEGER PRIMARY KEY" }
-            return "    \(column.name) \(column.type.rawValue)\(column.isOptional ? "" : " NOT NULL")"
+            return "    \(Self.definition(column))"
         }
         if !isRowID { lines.append("    PRIMARY KEY(\(table.key.joined(separator: ", ")))") }
         let kind = isRowID ? "STRICT" : "STRICT, WITHOUT ROWID"
         return "CREATE TABLE \(table.name)(\n\(lines.joined(separator: ",\n"))\n) \(kind)"
+    }
+
+    /// Changes only the table's definition: SQLite reads the column as NULL in rows that are there.
+    func addition(of column: Column) -> String {
+        "ALTER TABLE main.\(table.name) ADD COLUMN \(Self.definition(column))"
+    }
+
+    /// The digest knows added columns by their `DEFAULT NULL` (`RowLayout`).
+    private static func definition(_ column: Column) -> String {
+        "\(column.name) \(column.type.rawValue)\(column.isAdded ? " DEFAULT NULL" : column.isOptional ? "" : " NOT NULL")"
     }
 
     func indexCreation(_ index: Index) -> String {
@@ -59,13 +91,13 @@ struct RecordSQL {
 
     // MARK: Rows
 
-    var insertion: String { "INSERT INTO \(table.name)(\(columnList)) VALUES\(placeholders)" }
+    var insertion: String { "INSERT INTO \(table.name)(\(storedList)) VALUES\(placeholders)" }
 
-    private var placeholders: String { "(\(columns.map(Self.placeholder).joined(separator: ", ")))" }
+    private var placeholders: String { "(\(storedColumns.map(Self.placeholder).joined(separator: ", ")))" }
 
     /// The same in another database, which may have the row already.
     func copying(into schema: String) -> String {
-        "INSERT OR IGNORE INTO \(schema).\(table.name)(\(columnList)) VALUES\(placeholders)"
+        "INSERT OR IGNORE INTO \(schema).\(table.name)(\(storedList)) VALUES\(placeholders)"
     }
 
     func first(_ count: Int) -> String { "SELECT \(columnList) FROM \(table.name) LIMIT \(count)" }
@@ -104,12 +136,17 @@ struct RecordSQL {
             parts.dropFirst(shape.prefix).map { "\($0.column)\($0.isDescending != shape.isReversed ? " DESC" : "")" }
             + table.key.filter { column in !parts.contains { $0.column == column } }
             .map { "\($0)\(shape.isReversed ? " DESC" : "")" }
-        let name = index?.name ?? ""
-        var text = "SELECT \(columnList) FROM \(table.name)"
-        if !name.isEmpty { text += " INDEXED BY \(name)" }
+        var text = "SELECT \(columnList) FROM \(source(index))"
         if !conditions.isEmpty { text += " WHERE \(conditions.joined(separator: " AND "))" }
         if !order.isEmpty { text += " ORDER BY \(order.joined(separator: ", "))" }
         return text
+    }
+
+    private func source(_ index: Index?) -> String {
+        guard let index, !index.name.isEmpty else { return table.name }
+        // An index of an added column has only rows with a value in it (`Schema`), so none until the column is there.
+        guard canHave(index) else { return "(SELECT \(columnList) FROM \(table.name) LIMIT 0)" }
+        return "\(table.name) INDEXED BY \(index.name)"
     }
 
     /// Reads the greatest row id, or any number if there are rows without one.
@@ -119,9 +156,8 @@ struct RecordSQL {
 
     /// Reads the greatest value of the column that is first in an index, or in the key.
     func highest(_ column: String, in index: Index?) -> String {
-        let source = index.map { " INDEXED BY \($0.name)" } ?? ""
         let condition = index?.condition.map { " WHERE \(Self.sql($0))" } ?? ""
-        return "SELECT \(column) FROM \(table.name)\(source)\(condition) ORDER BY \(column) DESC LIMIT 1"
+        return "SELECT \(column) FROM \(source(index))\(condition) ORDER BY \(column) DESC LIMIT 1"
     }
 
     /// For each column of the key, whether a scan that names all parts of an index leaves it open: rows with the same
@@ -142,6 +178,30 @@ struct RecordSQL {
         case .isPresent(let column): "\(column) IS NOT NULL"
         case .isAbsent(let column): "\(column) IS NULL"
         case .both(let one, let other): "\(sql(one)) AND \(sql(other))"
+        }
+    }
+}
+
+extension Index {
+    func names(_ column: String) -> Bool {
+        parts.contains { $0.column == column } || terms.contains { $0.column == column }
+    }
+
+    /// The conditions that all of its rows meet.
+    var terms: [Condition] { condition?.terms ?? [] }
+}
+
+extension Index.Condition {
+    fileprivate var terms: [Self] {
+        if case .both(let one, let other) = self { one.terms + other.terms } else { [self] }
+    }
+
+    fileprivate var column: String? {
+        switch self {
+        case .equals(let name, _), .isOneOf(let name, _), .isBelow(let name, _), .isPresent(let name),
+            .isAbsent(let name):
+            name
+        case .both: nil
         }
     }
 }

@@ -17,7 +17,7 @@ extension RecordTable {
         let point = changes.point
         guard layer.slots[place].notedAt != point else { return }
         layer.slots[place].notedAt = point
-        if formers.isEmpty { changes.tables |= mark }
+        if formers.isEmpty { changes.note(table: tablePlace) }
         let hadRow = layer.slots[place].hasRow
         formers.append(FormerRow(place: place, point: point, hadRow: hadRow))
         if hadRow, let row = layer.rows[place] { formerRows.append(row) }

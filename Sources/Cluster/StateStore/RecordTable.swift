@@ -21,6 +21,10 @@ protocol AnyRecordTable: AnyObject {
     ///
     /// - Returns: what writes it, inside a transaction of the caller's, on any thread; nil if there is nothing.
     func freeze() -> (() throws -> Void)?
+    /// The next save adds the columns of a feature level before it writes rows.
+    func writeColumns(of level: FeatureLevel)
+    /// SQLite has the columns of a feature level by now.
+    func readColumns(of level: FeatureLevel)
     /// What was given away is in SQLite.
     func settle()
     /// What was given away is not in SQLite: everything is as before.
@@ -57,10 +61,10 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     let columns: [Column]
     let layout: RowLayout
     let changes: OpenChanges
-    /// The table's bit in `OpenChanges.tables`.
-    let mark: UInt128
-    let sql: RecordSQL
-    let byKey: LazyStatement
+    /// Among the state's tables.
+    let tablePlace: Int
+    @exclusivity(unchecked) private(set) var sql: RecordSQL
+    @exclusivity(unchecked) private(set) var byKey: LazyStatement
     private let writingDatabase: Database
     /// Made by the first save that has rows of this table.
     private var writer: RecordWriter<Element>?
@@ -95,7 +99,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// The number of the last row that was read by its id, or read along with one.
     @exclusivity(unchecked) var lastRead = Int64.max
     /// Reads a row and those behind it.
-    let following: LazyStatement
+    @exclusivity(unchecked) private(set) var following: LazyStatement
     /// Rows that stand side by side in an index, read together.
     @exclusivity(unchecked) var stretches = RowStretches<Element>()
     /// Where the last scan of an instance's rows began that SQLite had to answer.
@@ -117,16 +121,16 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         _ database: Database,
         _ layout: RowLayout,
         _ changes: OpenChanges,
-        mark: UInt128,
+        place: Int,
         writer: Database
     ) throws {
         self.database = database
         self.layout = layout
         self.changes = changes
-        self.mark = mark
+        self.tablePlace = place
         self.columns = Element.columns
         precondition(columns.count <= 64, "Expected at most 64 columns of \(Element.table.name)")
-        self.sql = RecordSQL(Element.table, columns)
+        self.sql = RecordSQL(Element.table, columns, storedCount: layout.columns.count)
         self.byKey = LazyStatement(database) { [sql] in sql.byKey }
         self.following = LazyStatement(database) { [sql] in sql.following }
         self.writingDatabase = writer
@@ -325,6 +329,17 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         let writer = self.writer ?? RecordWriter<Element>(writingDatabase, sql)
         self.writer = writer
         return { try writer.store(rows) }
+    }
+
+    func writeColumns(of level: FeatureLevel) {
+        writer = RecordWriter<Element>(writingDatabase, sql.widened(to: level))
+    }
+
+    func readColumns(of level: FeatureLevel) {
+        sql = sql.widened(to: level)
+        byKey = LazyStatement(database) { [sql] in sql.byKey }
+        following = LazyStatement(database) { [sql] in sql.following }
+        scans = [:]
     }
 
     func unloadStatements() {

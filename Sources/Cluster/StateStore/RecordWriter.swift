@@ -51,9 +51,24 @@ final class RecordWriter<Element: Record> {
                 let changed = changedColumns(stored.row, row)
                 if changed != 0 { try update(row, changed) }
             } else {
-                try row.insert(by: insertion.prepared())
+                if sql.storedCount < sql.columns.count { try checkFit(row) }
+                try row.insert(by: insertion.prepared(), columns: sql.storedMask)
             }
         }
+    }
+
+    /// A value that has no column yet must not be dropped silently.
+    private func checkFit(_ row: Element) throws {
+        var row = row
+        collector.clear()
+        row.fields(&collector)
+        guard let place = collector.values[sql.storedCount...].firstIndex(where: { $0 != .null }) else { return }
+        let column = sql.columns[place]
+        throw StateStoreError(
+            .misfit,
+            "The field \(sql.table.name).\(column.name) has a value before feature level \(column.since). "
+                + "This is a bug in Thalweg; please report it."
+        )
     }
 
     private func remove(_ id: Element.ID) throws {
@@ -68,6 +83,7 @@ final class RecordWriter<Element: Record> {
         if let known = updates[changed] {
             statement = known
         } else {
+            try checkFit(row)
             statement = try database.prepare(sql.update(changed))
             updates[changed] = statement
         }

@@ -52,11 +52,13 @@ struct RowBinder: FieldVisitor {
 }
 
 extension Record {
-    /// Runs a statement that inserts all fields, in their order.
+    /// Runs a statement that inserts the fields, in their order.
+    ///
+    /// - Parameter columns: a bit for each that the table has (`RecordSQL.storedMask`).
     @inline(__always)
-    func insert(by statement: Statement) throws {
+    func insert(by statement: Statement, columns: UInt64) throws {
         var row = self
-        var binder = RowBinder(parameters: ParameterWriter(statement))
+        var binder = RowBinder(parameters: ParameterWriter(statement), wanted: columns)
         try row.fields(&binder)
         try binder.parameters.run()
     }
@@ -102,6 +104,7 @@ struct RowFiller: FieldVisitor {
 
     mutating func packed<Value: BinaryCodable>(_ name: String, _ values: inout [Value]) throws {
         var reader = ByteReader(row.bytes())
+        try reader.readLevel()
         values = try reader.list { try Value(from: &$0) }
         guard reader.isAtEnd else { throw row.invalid("the end of \(name)", "more bytes at byte \(reader.position)") }
     }
@@ -117,7 +120,7 @@ enum ColumnValue: Equatable {
 
     static func packed(_ values: [some BinaryCodable]) -> [UInt8] {
         var writer = ByteWriter()
-        writer.write(list: values)
+        writer.writeVersioned { $0.write(list: values) }
         return writer.bytes
     }
 }

@@ -1,3 +1,4 @@
+import ClusterState
 package import Identifiers
 package import InstanceRecords
 import Records
@@ -75,6 +76,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     var departed = ContentHash()
     /// The step that SQLite has.
     private var savedHistoryStep: Int64
+    /// The feature level whose columns SQLite has.
+    private var savedLevel: FeatureLevel
     /// As of the savepoint.
     private var leavingBefore: [Key]?
 
@@ -88,6 +91,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         var content: ContentTracker.Content
         var departed: ContentHash
         var historyStep: Int64
+        var featureLevel: FeatureLevel?
     }
 
     private var begun: Begun?
@@ -153,7 +157,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     ) throws {
         // Overwriting deleted rows with zeros protects nothing here and costs page writes. Distributions turn it on.
         try database.execute("PRAGMA secure_delete=OFF; PRAGMA trusted_schema=OFF")
-        try schema.prepare(database)
+        try schema.prepare(database, progress: options.progress)
+        self.savedLevel = Schema.featureLevel(at: try database.userVersion())
         self.schema = schema
         self.database = database
         self.file = file
@@ -161,8 +166,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         let reader = try openReader()
         self.reader = reader
         self.finished = try reader.prepare(Self.finishedQuery)
-        self.writer = try StateWriter(database, schema)
-        self.changes = OpenChanges(limit: options.unsavedLimit)
+        self.writer = try StateWriter(database, schema, progress: options.progress)
+        self.changes = OpenChanges(limit: options.unsavedLimit, tableCount: schema.records.count)
         self.tables = try Self.tables(of: database, schema, reader: reader, changes)
         let owners = schema.records.map { $0.table.owner }
         self.instanceTables = zip(tables, owners).filter { $0.1.isInstance }.map(\.0)
@@ -219,12 +224,11 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         _ changes: OpenChanges
     ) throws -> [any AnyRecordTable] {
         let layouts = try RowLayout.read(database, numbers: schema.replicatedTables)
-        precondition(schema.records.count <= 128, "Expected at most 128 tables, but got \(schema.records.count)")
         func make<Element: Record>(_ type: Element.Type, _ place: Int) throws -> any AnyRecordTable {
             guard let layout = layouts[Element.table.name] else {
                 throw StateStoreError(.invalidRow, "Expected a table \(Element.table.name), but there is none")
             }
-            return try RecordTable<Element>(reader, layout, changes, mark: 1 << UInt64(place), writer: database)
+            return try RecordTable<Element>(reader, layout, changes, place: place, writer: database)
         }
         return try schema.records.enumerated().map { try make($1, $0) }
     }
@@ -288,12 +292,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
 
     /// - Parameter body: says whether the table still has something to go back to.
     private func visitChanged(_ body: (any AnyRecordTable) -> Bool) {
-        var left = changes.tables
-        while left != 0 {
-            let place = left.trailingZeroBitCount
-            if !body(tables[place]) { changes.tables &= ~(1 << UInt64(place)) }
-            left &= left &- 1
-        }
+        changes.visitTables { body(tables[$0]) }
     }
 
     package var needsSaving: Bool {
@@ -331,6 +330,14 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     /// The save that was begun, for another thread to run. If none has, `endSaving` does, as for a database in memory.
     package var saving: StateSaving? { file == nil ? nil : begun?.saving }
 
+    /// The feature level that the rows in memory have, as far as this program supports it. What open batches have
+    /// changed counts.
+    func currentLevel() throws -> FeatureLevel {
+        let supported = schema.catalogue.featureLevel
+        guard savedLevel < supported else { return savedLevel }
+        return min(try featureLevel() ?? .first, supported)
+    }
+
     package func beginSaving(_ position: StatePosition) throws {
         // One after the other.
         try endSaving()
@@ -339,6 +346,9 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         changes.closeBatches()
         keep()
         let instances = table(ProcessInstanceRecord.self)
+        let level = try currentLevel()
+        let raised = level > savedLevel ? level : nil
+        if let raised { for table in tables { table.writeColumns(of: raised) } }
         let stores = tables.compactMap { $0.freeze() }
         changes.freeze()
         ended.removeAll(keepingCapacity: true)
@@ -350,7 +360,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
             ended: instances.frozen?.rows.compactMap { $0?.state == .active ? nil : $0?.key } ?? [],
             leaving: leaving ?? [],
             departed: departed,
-            historyStep: historyStep == savedHistoryStep ? nil : historyStep
+            historyStep: historyStep == savedHistoryStep ? nil : historyStep,
+            featureLevel: raised
         )
         leaving = nil
         begun = Begun(
@@ -360,7 +371,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
             isDurable: order.isDurable,
             content: tracker.content,
             departed: departed,
-            historyStep: historyStep
+            historyStep: historyStep,
+            featureLevel: raised
         )
     }
 
@@ -375,6 +387,10 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
             throw error
         }
         self.begun = nil
+        if let level = begun.featureLevel {
+            savedLevel = level
+            for table in tables { table.readColumns(of: level) }
+        }
         for table in tables { table.settle() }
         forgetMovedRows()
         departed = departed - begun.departed

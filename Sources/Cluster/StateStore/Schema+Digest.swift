@@ -3,10 +3,15 @@ package import SQLite
 package import StateMachine
 
 /// Which tables make up the digest. A table keeps its number for ever; numbers of tables that are gone are not used
-/// again. A change of a table's number or columns needs another `StateDigest.currentVersion`; a new table does not, for
-/// as long as it is empty it adds nothing.
+/// again. Additions need no new `StateDigest.currentVersion`: an empty table adds nothing, and neither does an added
+/// column that is NULL.
 extension Schema {
     var replicatedTables: [(name: String, number: UInt64)] { records.map { ($0.table.name, $0.table.number) } }
+
+    /// The tables that all members of a cluster of this feature level have.
+    func tableNames(at level: FeatureLevel) -> [String] {
+        tables.filter { $0.table.since <= level.rawValue }.map(\.table.name)
+    }
 
     /// What belongs to the node alone, and the position, which is compared by itself and has the digest in it.
     static let untrackedTables = ["finished_instance", "store_property", "engine_position"]
@@ -34,7 +39,7 @@ package final class DigestScan {
     package let position: StatePosition
 
     private let database: Database
-    private let tables: [(name: String, number: UInt64)]
+    private let tables: [Table]
     private let layouts: [String: RowLayout]
     private let stored: ContentTracker.Content
     private var rows = ContentHash()
@@ -44,10 +49,12 @@ package final class DigestScan {
     /// - Parameter database: a connection for reading that is used for nothing else, without an open transaction.
     package init(_ database: Database, schema: Schema) throws {
         self.database = database
-        self.tables = schema.replicatedTables
-        self.layouts = try RowLayout.read(database, numbers: self.tables)
         try database.begin(.deferred)
         (self.position, self.stored) = try PositionStatements.load(database)
+        let layouts = try RowLayout.read(database, numbers: schema.replicatedTables)
+        self.layouts = layouts
+        // The snapshot of an earlier release lacks the tables that were added since.
+        self.tables = schema.tables.map(\.table).filter { $0.since == 1 || layouts[$0.name]?.columns.isEmpty == false }
         self.expected = StateDigest(self.stored)
     }
 

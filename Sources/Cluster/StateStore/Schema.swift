@@ -24,22 +24,55 @@ package final class Schema: Sendable {
     /// The file format's mark (`PRAGMA application_id`): "ThSt".
     package static let applicationID: Int64 = 0x5468_5374
 
+    /// The schema level of files at the first feature level. Each further feature level adds one.
+    package static let firstLevel: Int64 = 20
+
     package let catalogue: Catalogue
-    /// The level written into a new database (`PRAGMA user_version`).
-    package let level: Int64 = 20
     /// The records whose rows are in the state, in the order of their numbers.
     let records: [any Record.Type]
+    /// Their tables with all declared columns, in the same order.
+    let tables: [RecordSQL]
     /// Of the tables with rows of instances, in the same order.
     let packedLayouts: [PackedLayout]
 
     package init(_ catalogue: Catalogue) {
         self.catalogue = catalogue
         self.records = catalogue.records.sorted { $0.table.number < $1.table.number }
-        self.packedLayouts = records.filter { $0.table.owner.isInstance }.map { PackedLayout($0.table, $0.columns) }
+        self.tables = records.map { Self.sql($0) }
+        self.packedLayouts = tables.filter(\.table.owner.isInstance).map { PackedLayout($0.table, $0.columns) }
+        for sql in tables { Self.checkAddedColumns(of: sql) }
     }
 
-    /// Everything a new database needs, one statement each, in order.
-    package var statements: [String] { records.flatMap { Self.sql($0).creation } + Self.position + Self.nodeLocal }
+    private static func checkAddedColumns(of sql: RecordSQL) {
+        let levels = sql.columns.map(\.since)
+        precondition(levels == levels.sorted(), "Added fields of \(sql.table.name) must come last, the oldest first")
+        for column in sql.columns where column.isAdded {
+            for index in sql.table.indexes where index.names(column.name) {
+                precondition(
+                    index.terms.contains(.isPresent(column.name)),
+                    "The index \(index.name) needs the condition .isPresent(\"\(column.name)\")"
+                )
+            }
+        }
+    }
+
+    /// The highest schema level (`PRAGMA user_version`) that this program reads.
+    package var level: Int64 { Self.level(at: catalogue.featureLevel) }
+
+    /// The schema level of files that have the columns of a feature level.
+    package static func level(at featureLevel: FeatureLevel) -> Int64 { firstLevel + Int64(featureLevel.rawValue) - 1 }
+
+    /// The feature level whose columns a file of a schema level has.
+    package static func featureLevel(at level: Int64) -> FeatureLevel {
+        FeatureLevel(UInt32(clamping: max(level - firstLevel, 0) + 1))
+    }
+
+    /// Everything a new database needs, one statement each, in order. It begins at the first feature level, like its
+    /// group.
+    package var statements: [String] {
+        SchemaChange.all(for: tables, in: .state, at: .first, stored: StoredSchema()).map(\.sql) + Self.position
+            + Self.nodeLocal
+    }
 
     static func sql<Element: Record>(_ record: Element.Type) -> RecordSQL { RecordSQL(record.table, record.columns) }
 

@@ -1,48 +1,91 @@
 import SQLite
+import StateMachine
 
 extension Schema {
-    /// Makes the tables of a new database, or checks that this version can work with what is there.
+    /// Makes the tables of a new database, or adds what an older one lacks, in one transaction.
     ///
-    /// - Throws: `StateStoreError` for the database of another version or program.
-    func prepare(_ database: Database) throws {
+    /// - Throws: `StateStoreError` for a database that this version cannot use, `UpgradeFailure`.
+    func prepare(_ database: Database, progress: UpgradeProgress? = nil) throws {
         if try database.userVersion() == 0, try database.int64("SELECT count(*) FROM sqlite_schema") == 0 {
-            try create(in: database)
+            try Self.transaction(in: database) {
+                for statement in statements { try database.execute(statement) }
+                try database.execute("PRAGMA application_id=\(Self.applicationID)")
+                try database.execute("PRAGMA user_version=\(Self.firstLevel)")
+            }
+            return
         }
         try check(database)
+        let changes = try missing(in: database, .state, at: Self.featureLevel(at: database.userVersion()))
+        guard !changes.isEmpty else { return }
+        do {
+            try Self.transaction(in: database) { try SchemaChange.apply(changes, to: database, progress: progress) }
+        } catch let error as SQLiteError {
+            throw UpgradeFailure(path: database.path, cause: error)
+        }
     }
 
-    /// - Throws: `StateStoreError` for the database of another version or program.
+    /// Brings a file to a feature level, inside a transaction of the caller's. From then on, releases that do not support
+    /// the level refuse the file.
+    func raise(
+        _ database: Database,
+        _ kind: DatabaseKind,
+        to featureLevel: FeatureLevel,
+        progress: UpgradeProgress? = nil
+    ) throws {
+        let found = try database.userVersion()
+        let level = max(found, Self.level(at: featureLevel))
+        let changes = try missing(in: database, kind, at: Self.featureLevel(at: level))
+        try SchemaChange.apply(changes, to: database, progress: progress)
+        if level > found { try database.execute("PRAGMA main.user_version=\(level)") }
+    }
+
+    /// What a file lacks of a feature level.
+    ///
+    /// - Throws: `StateStoreError` if it lacks what every release has written.
+    func missing(in database: Database, _ kind: DatabaseKind, at level: FeatureLevel) throws -> [SchemaChange] {
+        let stored = try StoredSchema(database)
+        for sql in tables(of: kind) { try stored.check(sql, in: database.path) }
+        return SchemaChange.all(for: tables(of: kind), in: kind, at: level, stored: stored)
+    }
+
+    func tables(of kind: DatabaseKind) -> [RecordSQL] {
+        kind == .state ? tables : HistorySchema.copiedTables(self)
+    }
+
+    /// - Throws: `StateStoreError` for the database of a version that this one cannot read, or of another program.
     func check(_ database: Database) throws {
         let application = try database.int64("PRAGMA application_id") ?? 0
         guard application == Self.applicationID else {
             throw StateStoreError(
                 .foreignDatabase,
-                "Expected a state database at '\(database.path)', but got one of another program (\(application))"
+                "'\(database.path)' is not a Thalweg state database (application id \(application)). Check --data."
             )
         }
-        let found = try database.userVersion()
+        try check(level: try database.userVersion(), of: "'\(database.path)'")
+    }
+
+    /// - Parameter subject: what has the level, for the message.
+    /// - Throws: `StateStoreError` unless this version reads files of this schema level.
+    package func check(level found: Int64, of subject: String) throws {
         guard found <= level else {
             throw StateStoreError(
                 .newerSchema,
-                "Expected a state database of schema level \(level) or older at '\(database.path)', but got level "
-                    + "\(found): the data folder was written by a newer version. Start this node with that version."
+                "\(subject) was written by a newer version of Thalweg: it has schema level \(found), and this version "
+                    + "reads up to level \(level). Use that version or a later one."
             )
         }
-        guard found == level else {
+        guard found >= Self.firstLevel else {
             throw StateStoreError(
                 .olderSchema,
-                "Expected a state database of schema level \(level) at '\(database.path)', but got level \(found)"
+                "\(subject) has schema level \(found), which this version cannot read. Use the build that wrote it."
             )
         }
     }
 
-    /// All or nothing: the marks are part of the transaction that makes the tables.
-    private func create(in database: Database) throws {
+    private static func transaction(in database: Database, _ body: () throws -> Void) throws {
         try database.begin()
         do {
-            for statement in statements { try database.execute(statement) }
-            try database.execute("PRAGMA application_id=\(Self.applicationID)")
-            try database.execute("PRAGMA user_version=\(level)")
+            try body()
             try database.commit()
         } catch {
             try? database.rollback()

@@ -1,4 +1,5 @@
 import JSON
+import Records
 import SQLite
 import StateMachine
 
@@ -33,6 +34,7 @@ final class SearchDatabase {
     private let database: Database
     /// Where rows are packed, for a connection that reads those.
     private let packs: PackStorage?
+    private let overlay: SchemaOverlay?
     private let statementLimit: Int
     private var statements: [String: CachedStatement] = [:]
     private var uses: UInt64 = 0
@@ -43,12 +45,16 @@ final class SearchDatabase {
 
     /// - Parameters:
     ///   - database: opened for reading, used by nobody else.
+    ///   - tables: those of the file that searches read.
     ///   - statementLimit: number of statements that are kept compiled.
     ///   - deadline: asked while statements run.
     ///   - packs: the rows of instances are these, and not those of the ordinary tables.
-    init(_ database: Database, statementLimit: Int, deadline: Deadline, packs: PackStorage? = nil) throws {
+    init(_ database: Database, tables: [RecordSQL], statementLimit: Int, deadline: Deadline, packs: PackStorage? = nil)
+        throws
+    {
         self.database = database
         self.packs = packs
+        self.overlay = SchemaOverlay(database, tables: tables.filter { packs == nil || !$0.table.owner.isInstance })
         try database.addFunction(Self.sortedJSON) { CanonicalJSON.sorted($0) }
         self.statementLimit = statementLimit
         self.database.setProgressHandler(every: 1000) { !deadline.isOver }
@@ -58,7 +64,7 @@ final class SearchDatabase {
     func beginSnapshot() throws {
         self.lastContained = nil
         self.packs?.beginSnapshot()
-        try self.database.begin(.deferred)
+        if let overlay { try overlay.beginReading() } else { try self.database.begin(.deferred) }
         // The transaction takes its view of the database with its first read.
         let version = try self.query("PRAGMA data_version", []) { try $0.step() ? $0.int64(0) : nil }
         if version == nil || version != self.known.version { self.known = KnownAnswers(version: version) }

@@ -1,7 +1,7 @@
 package import SQLite
 
 /// How a group's state database is kept. The defaults are for production.
-package struct StateOptions: Hashable, Sendable {
+package struct StateOptions: Sendable {
     /// Size of a page of a new database. 4096 is the block of the file systems we run on, and rows are small.
     package var pageBytes: Int
     /// Upper bound of the writer's page cache.
@@ -20,6 +20,7 @@ package struct StateOptions: Hashable, Sendable {
     package var settling: WriteAheadSettling
     /// The name of a registered SQLite file system, nil for the operating system's.
     package var vfs: String?
+    package var progress: UpgradeProgress?
 
     package init(
         pageBytes: Int = 4096,

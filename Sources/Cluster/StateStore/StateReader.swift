@@ -45,6 +45,7 @@ final class StateReader: @unchecked Sendable {
     init(live: StateFile, history: HistoryFolder?) throws {
         self.live = try SearchDatabase(
             try live.openReader(cacheBytes: 16 << 20),
+            tables: live.schema.tables,
             statementLimit: 48,
             deadline: self.deadline
         )
@@ -123,6 +124,7 @@ final class StateReader: @unchecked Sendable {
         try packs?.layOverTables(of: file, history.schema)
         let database = try SearchDatabase(
             file,
+            tables: history.schema.tables(of: .history),
             statementLimit: 16,
             deadline: self.deadline,
             packs: packs

@@ -20,16 +20,20 @@ final class StateWriter {
         var departed: ContentHash
         /// Nil if it is that of the last save.
         var historyStep: Int64?
+        /// The feature level that the state has reached; nil if the file has it already.
+        var featureLevel: FeatureLevel?
     }
 
     let database: Database
     private let schema: Schema
+    private let progress: UpgradeProgress?
     let tracker: ContentTracker
     private let statements: PositionStatements
     let finished: LazyStatement
     private var archive: ArchiveStatements?
 
-    init(_ database: Database, _ schema: Schema) throws {
+    init(_ database: Database, _ schema: Schema, progress: UpgradeProgress?) throws {
+        self.progress = progress
         self.schema = schema
         self.database = database
         self.tracker = try database.trackContent(of: schema.trackedTables)
@@ -50,6 +54,7 @@ final class StateWriter {
         if order.isDurable { try database.setSynchronous(.full) }
         do {
             try database.begin()
+            if let level = order.featureLevel { try schema.raise(database, .state, to: level, progress: progress) }
             for store in order.tables { try store() }
             for key in order.ended { try note(ended: key) }
             if !order.leaving.isEmpty { try remove(instances: order.leaving) }

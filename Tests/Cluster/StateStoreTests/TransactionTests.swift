@@ -277,7 +277,7 @@ import Testing
             let readerError = try #require(throws: StateStoreError.self) { try StateFile(path: path).openReader() }
 
             #expect(error.code == .newerSchema)
-            #expect(error.description.contains("the data folder was written by a newer version"))
+            #expect(error.description.contains("was written by a newer version"))
             #expect(readerError == error)
             #expect(try Database(path: path).int64("SELECT count(*) FROM job") == 1)
         }

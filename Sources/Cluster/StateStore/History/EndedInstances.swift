@@ -13,6 +13,8 @@ package struct EndedInstances: Sendable {
     /// The definitions of all of them.
     let definitions: [DefinitionRecord]
     let tables: [PackedRowsWriter]
+    /// Up to which feature level their rows may have added fields.
+    let featureLevel: FeatureLevel
 
     /// The rows of all of them, table by table.
     static func tables(of ended: [EndedInstances]) -> [PackedRowsWriter] {
@@ -60,7 +62,8 @@ extension SQLiteState {
             index: index,
             byteCount: tables.reduce(0) { $0 + $1.byteCount },
             definitions: used,
-            tables: tables
+            tables: tables,
+            featureLevel: try currentLevel()
         )
     }
 

@@ -157,7 +157,8 @@ package final class HistoryEraser {
         try database.begin()
         do {
             try PackWriter(database).remove(Set(instances), folder.schema)
-            for table in folder.schema.packedLayouts.map(\.table.name) {
+            let stored = try StoredSchema(database)
+            for table in folder.schema.packedLayouts.map(\.table.name) where stored.columns[table] != nil {
                 let removal = try database.prepare("DELETE FROM \(table) WHERE processInstanceKey = ?")
                 for key in instances {
                     try removal.bind(1, key)

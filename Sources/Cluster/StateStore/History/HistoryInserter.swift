@@ -1,32 +1,36 @@
 import Records
 import SQLite
+import StateMachine
 
 /// Inserts rows into the tables of a partition of the history, inside transactions of the caller's. What is there
 /// already stays.
 final class HistoryInserter {
     private let database: Database
-    /// By the numbers of their tables.
-    private var statements: [UInt64: Statement] = [:]
+    /// By the numbers of their tables, with the number of columns that they write.
+    private var statements: [UInt64: (count: Int, statement: Statement)] = [:]
 
     init(_ database: Database) { self.database = database }
 
-    private func statement(_ table: Table, _ columns: [Column]) throws -> Statement {
-        if let known = statements[table.number] { return known }
-        let statement = try database.prepare(RecordSQL(table, columns).copying(into: "main"))
-        statements[table.number] = statement
+    private func statement(_ sql: RecordSQL) throws -> Statement {
+        if let known = statements[sql.table.number], known.count == sql.storedCount { return known.statement }
+        let statement = try database.prepare(sql.copying(into: "main"))
+        statements[sql.table.number] = (sql.storedCount, statement)
         return statement
     }
 
-    func insert<Element: Record>(_ record: Element) throws {
-        try record.insert(by: try statement(Element.table, Element.columns))
+    /// - Parameter level: the partition has its columns, and the rows have no newer fields.
+    func insert<Element: Record>(_ record: Element, at level: FeatureLevel) throws {
+        let sql = RecordSQL(Element.table, Element.columns, storedCount: 0).widened(to: level)
+        try record.insert(by: try statement(sql), columns: sql.storedMask)
     }
 
-    func insert(_ packed: PackedRowsWriter) throws {
+    func insert(_ packed: PackedRowsWriter, at level: FeatureLevel) throws {
         let layout = packed.layout
-        let statement = try statement(layout.table, layout.columns)
+        let sql = RecordSQL(layout.table, layout.columns, storedCount: 0).widened(to: level)
+        let statement = try statement(sql)
         let rows = try PackedRows(packed.finish(), layout, rowCount: packed.rowCount)
         for row in 0..<rows.rowCount {
-            for (position, column) in layout.columns.enumerated() {
+            for (position, column) in sql.storedColumns.enumerated() {
                 let parameter = Int32(position + 1)
                 switch try rows.cell(position, of: row) {
                 case nil: try statement.bindNull(parameter)

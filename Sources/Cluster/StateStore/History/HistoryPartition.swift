@@ -18,8 +18,11 @@ final class HistoryPartition {
     private let packer: PackWriter
     /// So many instances that come together are packed.
     private let packedFrom: Int
-    /// Each copies the rows of one table that belong to the instances of the batch.
-    private let copies: [Statement]
+    private let schema: Schema
+    /// For one `schema_version` of the live state.
+    private var knownCopies: (version: Int64?, statements: [Statement])?
+    /// The partition has everything of this feature level; nil before that was checked.
+    private var knownLevel: FeatureLevel?
 
     /// Makes a new partition: complete after this, or not there after a crash.
     static func create(
@@ -38,7 +41,7 @@ final class HistoryPartition {
         try database.begin()
         for statement in HistorySchema.statements(folder.schema) { try database.execute(statement) }
         try database.execute("PRAGMA application_id=\(HistorySchema.applicationID)")
-        try database.execute("PRAGMA user_version=\(folder.schema.level)")
+        try database.execute("PRAGMA user_version=\(Schema.firstLevel)")
         try HistorySchema.set(.group, Int64(folder.group.rawValue), in: database)
         try HistorySchema.set(.start, partition.start.rawValue, in: database)
         try HistorySchema.set(.end, partition.end.rawValue, in: database)
@@ -76,21 +79,38 @@ final class HistoryPartition {
         self.countStep = try database.prepare("UPDATE main.meta SET value = value + 1 WHERE name = 'step'")
         self.inserter = HistoryInserter(database)
         self.packer = try PackWriter(database)
-        let definitions = """
-            INSERT OR IGNORE INTO main.process_definition SELECT * FROM live.process_definition \
-            WHERE processDefinitionKey IN (SELECT source.processDefinitionKey FROM \
-            temp.batch CROSS JOIN live.process_instance AS source ON source.processInstanceKey = batch.key)
-            """
-        self.copies =
-            try [database.prepare(definitions)]
-            + folder.schema.packedLayouts.map(\.table.name).map { table in
-                try database.prepare(
-                    """
-                    INSERT OR REPLACE INTO main.\(table) SELECT source.* FROM temp.batch \
-                    CROSS JOIN live.\(table) AS source ON source.processInstanceKey = batch.key
-                    """
-                )
-            }
+        self.schema = folder.schema
+    }
+
+    /// Statements that copy the rows of the batch, with the columns that the live state has in this transaction.
+    private func copies() throws -> [Statement] {
+        let version = try self.database.int64("PRAGMA live.schema_version")
+        if let known = self.knownCopies, known.version == version { return known.statements }
+        let live = try StoredSchema(self.database, attachedAs: "live")
+        let statements = try self.schema.tables(of: .history).compactMap { declared -> Statement? in
+            let name = declared.table.name
+            guard let columns = live.columns[name] else { return nil }
+            let target = "main.\(name)(\(columns.joined(separator: ", ")))"
+            let ofInstances = """
+                INSERT OR REPLACE INTO \(target) SELECT source.* FROM temp.batch \
+                CROSS JOIN live.\(name) AS source ON source.processInstanceKey = batch.key
+                """
+            let definitions = """
+                INSERT OR IGNORE INTO \(target) SELECT * FROM live.\(name) \
+                WHERE processDefinitionKey IN (SELECT source.processDefinitionKey FROM \
+                temp.batch CROSS JOIN live.process_instance AS source ON source.processInstanceKey = batch.key)
+                """
+            return try self.database.prepare(declared.table.owner.isInstance ? ofInstances : definitions)
+        }
+        self.knownCopies = (version, statements)
+        return statements
+    }
+
+    /// Adds what rows of a feature level need, inside the transaction that writes them.
+    private func raise(to level: FeatureLevel) throws {
+        if let known = self.knownLevel, known >= level { return }
+        try self.schema.raise(self.database, .history, to: level)
+        self.knownLevel = level
     }
 
     private static func attach(_ live: StateFile, to database: Database) throws {
@@ -157,13 +177,15 @@ final class HistoryPartition {
     /// - Parameter stateIndex: how far the state was that they come from.
     func insert(_ ended: [EndedInstances], stateIndex: LogIndex) throws {
         try self.transaction {
+            let level = ended.map(\.featureLevel).max() ?? .first
+            try self.raise(to: level)
             let isPacked = ended.reduce(0) { $0 + $1.keys.count } >= self.packedFrom
             var definitions: Set<Key> = []
             for definition in ended.lazy.flatMap(\.definitions) where definitions.insert(definition.key).inserted {
-                try self.inserter.insert(definition)
+                try self.inserter.insert(definition, at: level)
             }
             for rows in EndedInstances.tables(of: ended) {
-                if isPacked { try self.packer.insert(rows) } else { try self.inserter.insert(rows) }
+                if isPacked { try self.packer.insert(rows) } else { try self.inserter.insert(rows, at: level) }
             }
             try self.noteState(Int64(clamping: stateIndex.rawValue))
         }
@@ -181,7 +203,8 @@ final class HistoryPartition {
             try self.addToBatch.bind(1, key)
             try self.addToBatch.run()
         }
-        for statement in self.copies { try statement.run() }
+        try self.raise(to: Schema.featureLevel(at: try self.database.int64("PRAGMA live.user_version") ?? 0))
+        for statement in try self.copies() { try statement.run() }
         try self.noteState(try self.liveIndex())
     }
 
@@ -227,6 +250,7 @@ final class HistoryPartition {
         } catch {
             // The error that matters is the first one; a transaction that cannot be undone ends with the connection.
             try? self.database.rollback()
+            self.knownLevel = nil
             throw error
         }
     }

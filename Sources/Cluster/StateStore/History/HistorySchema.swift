@@ -9,8 +9,8 @@ enum HistorySchema {
     static let applicationID: Int64 = 0x5468_4869
 
     /// Definitions, and what belongs to instances.
-    private static func copiedRecords(_ schema: Schema) -> [any Record.Type] {
-        [DefinitionRecord.self] + schema.records.filter { $0.table.owner.isInstance }
+    static func copiedTables(_ schema: Schema) -> [RecordSQL] {
+        schema.tables.filter { $0.table === DefinitionRecord.table || $0.table.owner.isInstance }
     }
 
     private static let ownTables = [
@@ -55,11 +55,8 @@ enum HistorySchema {
 
     /// Everything a new partition needs, in order. Indexes that serve the engine alone are left out.
     static func statements(_ schema: Schema) -> [String] {
-        let copied = copiedRecords(schema).flatMap { record in
-            let sql = Schema.sql(record)
-            return [sql.tableCreation] + sql.table.indexes.filter(\.servesSearches).map(sql.indexCreation)
-        }
-        return copied + self.ownTables + PackStorage.tables
+        SchemaChange.all(for: copiedTables(schema), in: .history, at: .first, stored: StoredSchema()).map(\.sql)
+            + self.ownTables + PackStorage.tables
     }
 
     /// A connection that only reads.
@@ -82,14 +79,7 @@ enum HistorySchema {
                     + "(\(application))"
             )
         }
-        let level = try database.userVersion()
-        guard level <= schema.level else {
-            throw StateStoreError(
-                .newerSchema,
-                "Expected a partition of schema level \(schema.level) or older at '\(database.path)', but got level "
-                    + "\(level)"
-            )
-        }
+        try schema.check(level: max(try database.userVersion(), Schema.firstLevel), of: "'\(database.path)'")
     }
 
     static func value(_ property: Property, in database: Database) throws -> Int64 {

@@ -18,7 +18,7 @@ enum PackSummary {
 
     static func bytes(of rows: PackedRowsWriter) -> [UInt8] {
         var writer = ByteWriter()
-        for (position, values) in rows.values.enumerated() {
+        for (position, values) in rows.storedValues.enumerated() {
             if values.nulls.count == values.numbers.count {
                 writer.write(Kind.empty.rawValue)
             } else if !rows.layout.searchedColumns.contains(position) {
@@ -71,6 +71,8 @@ enum PackSummary {
     static func mayHave(_ value: PackedCell, in column: Int, _ summary: [UInt8]) throws -> Bool {
         var reader = ByteReader(summary)
         for position in 0...column {
+            // The pack was written before the column was added.
+            if position > 0, reader.isAtEnd { return false }
             let kind = try reader.enumeration(Kind.self)
             let isWanted = position == column
             switch kind {

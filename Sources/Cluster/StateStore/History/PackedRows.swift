@@ -13,8 +13,8 @@ final class PackedRows {
     let layout: PackedLayout
     let rowCount: Int
     private let bytes: [UInt8]
-    /// Where each column's bytes are.
-    private let places: [Range<Int>]
+    /// Where each column's bytes are; nil for an added column that the pack lacks.
+    private let places: [Range<Int>?]
     private var columns: [Column?]
     /// Where values are null; empty for a column without nulls.
     private var nulls: [[Bool]]
@@ -35,7 +35,8 @@ final class PackedRows {
             guard count == UInt64(rowCount) else {
                 throw DecodingFailure("Expected \(rowCount) packed rows of \(layout.table.name), but got \(count)")
             }
-            return try layout.columns.map { _ in
+            return try layout.columns.map { column -> Range<Int>? in
+                if column.isAdded, reader.isAtEnd { return nil }
                 let length = try reader.count()
                 try reader.skip(length)
                 return reader.position - length..<reader.position
@@ -62,7 +63,8 @@ final class PackedRows {
     }
 
     private func read(_ position: Int) throws -> Column {
-        var reader = ByteReader(bytes, in: places[position])
+        guard let place = places[position] else { return .null }
+        var reader = ByteReader(bytes, in: place)
         let flags = PackedRowsWriter.Flags(rawValue: try reader.byte())
         guard flags.contains(.isBytes) == (layout.columns[position].type != .integer) else {
             throw DecodingFailure("Expected packed values of \(layout.columns[position]), but got others")
@@ -70,10 +72,10 @@ final class PackedRows {
         if flags.contains(.isNull) { return .null }
         if flags.contains(.hasNulls) {
             var isNull = [Bool](repeating: false, count: rowCount)
-            var place = 0
+            var row = 0
             for _ in 0..<(try reader.count()) {
-                place += try reader.place(below: rowCount - place)
-                isNull[place] = true
+                row += try reader.place(below: rowCount - row)
+                isNull[row] = true
             }
             nulls[position] = isNull
         }

@@ -115,10 +115,16 @@ struct PackedRowsWriter: ColumnVisitor {
 
     // MARK: The stored form
 
+    /// Added columns at the end are left out while they are all null, so such a pack is what earlier releases write.
+    var storedValues: ArraySlice<Values> {
+        let last = values.indices.last { !layout.columns[$0].isAdded || values[$0].nulls.count < rowCount }
+        return values.prefix((last ?? 0) + 1)
+    }
+
     func finish() -> [UInt8] {
         var writer = ByteWriter(reserving: 1 << 16)
         writer.write(UInt64(rowCount))
-        for (column, values) in zip(layout.columns, values) {
+        for (column, values) in zip(layout.columns, storedValues) {
             writer.write(Self.bytes(of: values, isInteger: column.type == .integer))
         }
         return writer.bytes

@@ -7,7 +7,7 @@ final class OpenChanges {
     /// Where each open batch began, the oldest first.
     @exclusivity(unchecked) private(set) var begins: [UInt64] = []
     /// The tables that have noted rows, a bit for each.
-    @exclusivity(unchecked) var tables: UInt128 = 0
+    @exclusivity(unchecked) private var tables: [UInt64]
     /// How much memory the rows take that SQLite does not have, or has otherwise; apart from those being saved.
     @exclusivity(unchecked) var bytes = 0
     /// The same of those.
@@ -17,7 +17,29 @@ final class OpenChanges {
     /// For both together.
     private let limit: Int
 
-    init(limit: Int) { self.limit = limit }
+    init(limit: Int, tableCount: Int) {
+        self.limit = limit
+        self.tables = Array(repeating: 0, count: tableCount / 64 + 1)
+    }
+
+    /// The table at this place has noted rows.
+    @inline(__always)
+    func note(table place: Int) { tables[place >> 6] |= 1 << UInt64(place & 63) }
+
+    /// Visits the places of the tables that have noted rows.
+    ///
+    /// - Parameter body: says whether the table still has some.
+    @inline(__always)
+    func visitTables(_ body: (Int) -> Bool) {
+        for word in tables.indices {
+            var left = tables[word]
+            while left != 0 {
+                let bit = left.trailingZeroBitCount
+                if !body(word << 6 | bit) { tables[word] &= ~(1 << UInt64(bit)) }
+                left &= left &- 1
+            }
+        }
+    }
 
     /// - Throws: `StateStoreError` (`full`) if there is room for nothing more until something is saved.
     @inline(__always)
