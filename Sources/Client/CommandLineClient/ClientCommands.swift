@@ -7,22 +7,6 @@ package import ArgumentParser
 /// second interrupt; 141 the reader of the output is gone.
 package enum ClientCommands {
 
-    /// What the root command's help should say about the commands as a whole.
-    package static let discussion = """
-        The client commands talk to the server at --url, or THALWEG_URL, or \(ServerAddress.standard). They identify \
-        themselves with THALWEG_TOKEN (a bearer token), or THALWEG_USER and THALWEG_PASSWORD. "thalweg context" \
-        saves all that under a name.
-
-        Durations are written as 500ms, 30s, 5m, 1h30m or in ISO 8601 (PT30S).
-
-        Exit codes: 0 done; 1 refused by the server (status: unhealthy or not reachable); 2 wrong arguments, files or \
-        JSON; 3 server not reachable or without a leader, surely nothing was done; 4 outcome unknown; 130 ended by a \
-        second interrupt.
-
-        With --json results go to standard output as JSON, one document a line, and errors to standard error as one \
-        object with the members error, exitCode and, if the server answered, status.
-        """
-
     /// Runs a command that reads files of this machine: a failure becomes a message on standard error, as of all
     /// commands, and an exit code.
     package static func readingFiles(isJSON: Bool, _ body: () throws -> Void) throws {
@@ -63,7 +47,7 @@ package enum ClientCommands {
             let text = unknown.map { "Error: \($0)" } ?? root.fullMessage(for: error)
             if !text.isEmpty {
                 if code == .success {
-                    try? Console.line(text)
+                    try? Console.line(Overview.replacing(text, of: root))
                 } else {
                     Console.note(text)
                 }

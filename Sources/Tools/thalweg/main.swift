@@ -11,7 +11,6 @@ struct Thalweg: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "thalweg",
         abstract: "A clustered engine for business processes and jobs.",
-        discussion: ClientCommands.discussion,
         version: ThalwegVersion.current,
         // The parser looks at every command that it is given, which would take a sixth of a server's start.
         subcommands: isServing ? [ServeCommand.self] : [],
