@@ -1,27 +1,21 @@
 """Checks the help pages of the binary in THALWEG_BINARY: the overview, and the examples on every page."""
 
 import functools
-import json
 import os
 import re
 import shlex
 import subprocess
 import unittest
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-BINARY = os.environ.get("THALWEG_BINARY", f"{ROOT}/.build/debug/thalweg")
+from reference_support import binary, command_tree
+
 SHELL_OPERATORS = {"|", "||", "&&", ";", "<", ">"}
 
 
 @functools.cache
 def output(*arguments):
     environment = {**os.environ, "COLUMNS": "80"}
-    return subprocess.run([BINARY, *arguments], check=True, capture_output=True, text=True, env=environment).stdout
-
-
-@functools.cache
-def root():
-    return json.loads(output("--experimental-dump-help"))["command"]
+    return subprocess.run([binary(), *arguments], check=True, capture_output=True, text=True, env=environment).stdout
 
 
 def children(command):
@@ -48,7 +42,7 @@ def examples(command):
 
 def resolve(words):
     """The command that these arguments run, its path, and the remaining arguments."""
-    command, path, words = root(), [], list(words)
+    command, path, words = command_tree(), [], list(words)
     while children(command):
         named = {name: c for c in children(command) for name in [c["commandName"], *c.get("aliases", [])]}
         name = words.pop(0) if words and words[0] in named else command.get("defaultSubcommand")
@@ -98,15 +92,15 @@ class HelpTests(unittest.TestCase):
     def test_overview_lists_every_command_once(self):
         listing = output("--help").split("COMMANDS:\n")[1].split("\n\n")[0]
         names = re.findall(r"(?<= )[a-z][a-z-]*", listing)
-        self.assertCountEqual(names, [c["commandName"] for c in children(root())])
+        self.assertCountEqual(names, [c["commandName"] for c in children(command_tree())])
 
     def test_every_page_has_an_example_of_its_own_command(self):
-        for path, command in pages(root()):
+        for path, command in pages(command_tree()):
             with self.subTest(" ".join(path)):
                 self.assertIn(path, [resolve(words)[1][: len(path)] for words in examples(command)])
 
     def test_examples_use_only_commands_and_flags_that_exist(self):
-        for path, command in pages(root()):
+        for path, command in pages(command_tree()):
             for words in examples(command):
                 with self.subTest(" ".join(path), example=shlex.join(words)):
                     check(words)

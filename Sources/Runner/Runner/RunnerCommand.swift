@@ -17,7 +17,7 @@ package struct RunnerCommand: AsyncParsableCommand {
             After SIGINT or SIGTERM it takes no more jobs. After --grace, or a second signal, it stops those that \
             still run and gives them back.
 
-            EXAMPLES
+            Examples:
               thalweg runner --allow-command /bin/sh --allow-folder /srv/jobs
               thalweg runner --url https://one:8080,https://two:8080 --label plant --allow-host '*.example.com'
             """

@@ -8,6 +8,11 @@ struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup",
         abstract: "Take, list and verify backups.",
+        discussion: """
+            Examples:
+              thalweg backup
+              thalweg backup verify /backup/thalweg
+            """,
         subcommands: [BackupCreateCommand.self, BackupListCommand.self, BackupVerifyCommand.self],
         defaultSubcommand: BackupCreateCommand.self
     )
@@ -15,7 +20,7 @@ struct BackupCommand: ParsableCommand {
 
 /// The option of the commands that work on backup files.
 struct ReportOptions: ParsableArguments {
-    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     var isJSON = false
 
     var output: RecoveryOutput { RecoveryOutput(isJSON: isJSON) }
@@ -25,7 +30,7 @@ struct ReportOptions: ParsableArguments {
 struct BackupListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "List the backups in a folder, and how far each reaches.",
+        abstract: "List the backups in a folder, with the latest time that each can restore.",
         discussion: """
             A backup can restore any moment from the time in its name to the end of its archived log.
 
@@ -59,7 +64,7 @@ struct BackupVerifyCommand: AsyncParsableCommand {
     var folder: String
 
     @Option(
-        help: ArgumentHelp("A folder with room for the restored data.", valueName: "folder"),
+        help: ArgumentHelp("A folder with enough free space for the restored data.", valueName: "folder"),
         completion: .directory
     )
     var scratch = ProcessInfo.processInfo.environment["TMPDIR"] ?? "/var/tmp"

@@ -10,11 +10,15 @@ import Node
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Make a cluster of several machines, look at it, and change its members.",
+        abstract: "Create and inspect a cluster, and change its members.",
         discussion: """
-            A cluster begins with "certs" (who may take part) and "cluster init" on every founder, then "serve"; or \
-            with "cluster open" on a single server. More nodes come with "cluster join". "cluster local" runs a whole \
+            To create a cluster, run "thalweg certs", then "cluster init" and "serve" on every initial member. To \
+            convert a single server, use "cluster open". Add nodes with "cluster join". "cluster local" runs a whole \
             cluster on this machine.
+
+            Examples:
+              thalweg cluster local
+              thalweg cluster status --server http://10.0.0.1:8080
             """,
         subcommands: clusterSubcommands + [
             ClusterInitCommand.self, ClusterOpenCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self,
@@ -47,7 +51,7 @@ struct FormatOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Where to listen for other nodes, if not at the address they reach this one at.",
+            "The address to listen on for other nodes, if it differs from the advertised one.",
             valueName: "host:port"
         )
     )
@@ -72,11 +76,11 @@ struct FormatOptions: ParsableArguments {
 struct ClusterInitCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init",
-        abstract: "Format the data folder of a founder of a new cluster.",
+        abstract: "Initialise the data folder of an initial member of a new cluster.",
         discussion: """
-            Run it once on every founder, with the same --members and --groups everywhere; which of them this node is, \
-            its certificate says. Then start all of them with "thalweg serve". Never repeat it for a node whose disk \
-            was lost: such a node comes back with "cluster join" under a new id.
+            Run this once on every initial member, with the same --members and --groups. The node's certificate \
+            determines which member it is. Then start all nodes with "thalweg serve". Never repeat it for a node whose \
+            disk was lost: add that node again with "cluster join" and a new id.
 
             Example, on the first of three machines:
               thalweg cluster init --data /var/lib/thalweg --certs /etc/thalweg/certs \\
@@ -88,7 +92,7 @@ struct ClusterInitCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "All founders: node id and the address the others reach it at.",
+            "All initial members: node id and advertised address.",
             valueName: "id=host:port,..."
         )
     )
@@ -96,7 +100,7 @@ struct ClusterInitCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How many groups keep the process instances. Several can do more at once, but not everything yet: see "
+            "How many Raft groups store process instances. More groups add throughput, but have limits: see "
                 + "docs/internals/groups.md.",
             valueName: "number"
         )
@@ -132,10 +136,10 @@ struct ClusterJoinCommand: AsyncParsableCommand {
         commandName: "join",
         abstract: "Add this machine to a running cluster.",
         discussion: """
-            Formats the data folder and asks the cluster to take the node as a learner, which receives everything and \
-            has no vote. Then start it with "thalweg serve"; when it has caught up, "thalweg cluster promote" gives it \
-            its vote. With --voter the node asks for it by itself. With --promote this command stays and does so, \
-            while you start the node elsewhere.
+            Initialises the data folder and adds the node as a learner (a non-voting member). Then start it with \
+            "thalweg serve", and once it has caught up, make it a voter with "thalweg cluster promote". With --voter, \
+            the node promotes itself. With --promote, this command waits and promotes it, while you start the node in \
+            another terminal.
 
             Example, on the new machine:
               thalweg cluster join --data /var/lib/thalweg --certs /etc/thalweg/certs \\
@@ -145,18 +149,18 @@ struct ClusterJoinCommand: AsyncParsableCommand {
 
     @OptionGroup var options: JoinOptions
 
-    @Flag(help: "Wait until the node runs and has caught up, then give it its vote.")
+    @Flag(help: "Wait until the node is running and has caught up, then promote it.")
     var promote = false
 
-    @Flag(help: "Let the node ask for its vote by itself, once it has caught up.")
+    @Flag(help: "Let the node promote itself to voter once it has caught up.")
     var voter = false
 
-    @Flag(help: "For a standby site: receive everything and never vote. Needs a cluster with one group of instances.")
+    @Flag(help: "Join a standby site as a permanent learner. Requires a single instance group.")
     var standby = false
 
     func validate() throws {
         guard [promote, voter, standby].count(where: { $0 }) <= 1 else {
-            throw ValidationError("Expected one of --promote, --voter and --standby, but got several.")
+            throw ValidationError("Pass only one of --promote, --voter and --standby.")
         }
     }
 
@@ -167,11 +171,11 @@ struct ClusterJoinCommand: AsyncParsableCommand {
 struct ClusterReplaceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace",
-        abstract: "Put this machine in the place of a node that is lost for good.",
+        abstract: "Replace a permanently lost node with this machine.",
         discussion: """
-            Removes the lost nodes, formats the data folder and joins. Once it is started and has caught up, the \
-            node gets its vote by itself. It needs a certificate with a new node id. For a lost site, name all its \
-            nodes, on each of the new machines. Repeat the command if it was interrupted.
+            Removes the lost nodes, initialises the data folder and joins the cluster. Once started and caught up, the \
+            node promotes itself to voter. It needs a certificate with a new node id. For a lost site, name all its \
+            nodes on each new machine. Repeat the command if it was interrupted.
 
             Example, on the new machine:
               thalweg cluster replace 3 --data /var/lib/thalweg --certs /etc/thalweg/certs \\
@@ -184,7 +188,7 @@ struct ClusterReplaceCommand: AsyncParsableCommand {
 
     @OptionGroup var options: JoinOptions
 
-    @Flag(help: "Stay without a vote, as in a standby site.")
+    @Flag(help: "Remain a learner, as in a standby site.")
     var learner = false
 
     func run() async throws { try await options.join(asVoter: !learner, replacing: lost) }
@@ -216,7 +220,9 @@ struct JoinOptions: ParsableArguments {
             promotionTimeout: waitsToPromote ? .seconds(3_600) : nil
         )
         guard !lost.contains(Int(clamping: identity.nodeID)) else {
-            throw ValidationError("Expected a certificate with a new node id, but got that of node \(identity.nodeID).")
+            throw ValidationError(
+                "This certificate is for the lost node \(identity.nodeID). Create one with a new node id."
+            )
         }
         (wish.promotesItself, wish.isStandby, wish.replaces) = (asVoter, asStandby, lost)
         try await common.join(wish, dataFolder: format.data) { members, groups in

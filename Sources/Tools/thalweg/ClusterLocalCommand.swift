@@ -9,13 +9,13 @@ import Node
 struct ClusterLocalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "local",
-        abstract: "Run a cluster on this machine, to try it out and to kill a node.",
+        abstract: "Run a cluster on this machine, for trying things out.",
         discussion: """
-            Makes certificates and data folders in one folder and runs every node as a process of its own, with HTTP \
-            ports from 8080 on. Ctrl-C stops all of them; the next start goes on with the same data. A node that ends \
-            is not started again: that is what you want to watch.
+            Creates certificates and data folders in one folder, and runs each node as a separate process, with HTTP \
+            ports from 8080 up. Ctrl-C stops all nodes; the next start continues with the same data. A node that exits \
+            is not restarted, so you can kill one and watch the failover.
 
-            EXAMPLES
+            Examples:
               thalweg cluster local
               thalweg cluster local --nodes 5 --data /tmp/five --port 9000
               thalweg cluster local --definition cluster/local/cluster.json --fresh
@@ -28,13 +28,13 @@ struct ClusterLocalCommand: AsyncParsableCommand {
     @Option(help: "How many nodes, 1 to 9. Default: 3, or as many as the folder has.")
     var nodes: Int?
 
-    @Option(help: "How many groups keep the process instances. Default: 1, or as many as the folder has.")
+    @Option(help: "How many Raft groups store process instances. Default: 1, or as many as the folder has.")
     var groups: Int?
 
     @Option(help: ArgumentHelp("The folder to keep everything in.", valueName: "folder"), completion: .directory)
     var data = "./thalweg-local"
 
-    @Option(help: "The HTTP port of the first node; 0 takes free ones. Default: 8080, or what the folder has.")
+    @Option(help: "The first node's HTTP port; 0 picks free ports. Default: 8080, or as saved.")
     var port: Int?
 
     @Option(
@@ -43,12 +43,12 @@ struct ClusterLocalCommand: AsyncParsableCommand {
     )
     var definition: String?
 
-    @Flag(help: "Throw the cluster in the folder away and begin anew.")
+    @Flag(help: "Delete the cluster in the folder and start again.")
     var fresh = false
 
     func validate() throws {
         guard definition == nil || (nodes == nil && port == nil) else {
-            throw ValidationError("Expected either --definition, or --nodes and --port, but got both.")
+            throw ValidationError("--definition cannot be combined with --nodes or --port.")
         }
     }
 
@@ -65,7 +65,7 @@ struct ClusterLocalCommand: AsyncParsableCommand {
     private func wanted() throws -> LocalClusterDefinition? {
         if let definition {
             guard let bytes = FileManager.default.contents(atPath: definition) else {
-                throw LocalClusterError("Expected a file at '\(definition)', but it cannot be read")
+                throw LocalClusterError("cannot read '\(definition)'; check the path given to --definition")
             }
             return try LocalClusterDefinition(json: Array(bytes), source: definition)
         }
@@ -114,8 +114,8 @@ struct ClusterLocalCommand: AsyncParsableCommand {
             return
         }
         throw LocalClusterError(
-            "Expected the number of groups that '\(data)' was made with (\(settled)), but got \(groups); leave "
-                + "--groups out, choose another folder with --data, or begin anew with --fresh"
+            "'\(data)' was created with \(settled) groups, not \(groups); omit --groups, choose another folder with "
+                + "--data, or start again with --fresh"
         )
     }
 }

@@ -12,8 +12,9 @@ struct ClusterOpenCommand: AsyncParsableCommand {
         commandName: "open",
         abstract: "Turn a single server into the first node of a cluster, with all its data.",
         discussion: """
-            Run it on the server's machine, as the user that runs the server. The server may be running: its port \
-            stays open, and requests wait for a moment. Then add two more machines with "thalweg cluster join --voter".
+            Run this on the server's machine, as the user that runs the server. The server may be running: its port \
+            stays open, and requests are delayed briefly. Then add two more machines with "thalweg cluster join \
+            --voter".
 
             Example:
               thalweg certs create-ca --out ca --cluster-id "$(thalweg cluster id)"

@@ -7,14 +7,14 @@ import Node
 struct ClusterResetStateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reset-state",
-        abstract: "Replace the damaged state of a node that does not run by its leader's.",
+        abstract: "Replace the damaged state of a stopped node with a copy from the leader.",
         discussion: """
-            For a node that stops because its state is damaged or differs from its leader's. Its log, with what the \
-            node has promised, must be sound and stays; so it remains a voter under its id. The old state is removed \
-            with the node's next start: copy the data folder before, if somebody is to look at it.
+            Use this when a node exits because its state is damaged or differs from the leader's. Its Raft log must be \
+            intact and is kept, so the node remains a voter with the same id. The old state is deleted at the node's \
+            next start: copy the data folder first if you want to investigate.
 
-            The node itself must be stopped, and the others run. The command talks to them under the node's identity \
-            and address.
+            This node must be stopped, and the others must be running. The command connects to them with this node's \
+            identity and address.
 
             Example:
               thalweg cluster reset-state --data /var/lib/thalweg/data
@@ -26,18 +26,18 @@ struct ClusterResetStateCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Where the other nodes are, if not where this node last knew them to be.",
+            "The addresses of the other nodes, if they have changed.",
             valueName: "id=host:port,..."
         )
     )
     var members: String?
 
-    @Option(help: ArgumentHelp("How long to look for a leader that sends its state.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long to wait for a leader to send its state.", valueName: "seconds"))
     var timeout = 60
 
     func validate() throws {
         guard (1...86_400).contains(timeout) else {
-            throw ValidationError("Expected 1 to 86400 seconds for --timeout, but got \(timeout).")
+            throw ValidationError("--timeout must be between 1 and 86400 seconds.")
         }
     }
 

@@ -6,7 +6,11 @@ import Node
 struct LogCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "log",
-        abstract: "Look at the log of a server that does not run.",
+        abstract: "Inspect the Raft log of a stopped server.",
+        discussion: """
+            Example:
+              thalweg log show --data /var/lib/thalweg/data
+            """,
         subcommands: [LogShowCommand.self]
     )
 }
@@ -15,19 +19,19 @@ struct LogCommand: ParsableCommand {
 struct LogShowCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
-        abstract: "Show entries of the log: what was decided, in order.",
+        abstract: "Show the entries of the Raft log, in order.",
         discussion: """
-            The server must be stopped; nothing in its folder changes. Each group has a log of its own: group 0 of \
-            the cluster and its definitions, group 1 of instances. An entry is there until the state has it for good, \
-            so a log begins somewhere. What is behind the last entry that is known to be committed may be replaced \
-            when the server runs again. An entry that is damaged is shown as such.
+            The server must be stopped; its data folder is not modified. Each group has its own log: group 0 for the \
+            cluster and its definitions, group 1 for instances. Entries are compacted once they are durable in the \
+            state, so a log may not start at 1. Entries after the last one known to be committed may be replaced when \
+            the server restarts. Damaged entries are marked.
 
-            EXAMPLES
+            Examples:
               thalweg log show --data /var/lib/thalweg/data
               thalweg log show --group 1 --from 4711 --limit 3 --events
               thalweg log show --group 1 --all --json | jq 'select(.events[]?.event == "JobCreated")'
 
-            With --json each entry is one line of JSON with the members group, index, term, isCommitted, and time and \
+            With --json each entry is one line of JSON with the fields group, index, term, isCommitted, and time and \
             events, or note; a damaged one has group, index and damage.
             """
     )
@@ -38,7 +42,7 @@ struct LogShowCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Only this group.", valueName: "number"))
     var group: UInt32?
 
-    @Option(help: ArgumentHelp("Begin with this entry instead of showing the newest.", valueName: "index"))
+    @Option(help: ArgumentHelp("Start at this entry instead of showing the newest.", valueName: "index"))
     var from: UInt64?
 
     @Option(help: "Show at most this many entries of each group.")
@@ -50,11 +54,11 @@ struct LogShowCommand: ParsableCommand {
     @Flag(name: .customLong("events"), help: "Show each event in full.")
     var showsEvents = false
 
-    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     var isJSON = false
 
     func validate() throws {
-        guard limit >= 1 else { throw ValidationError("Expected a limit of at least 1, but got \(limit).") }
+        guard limit >= 1 else { throw ValidationError("--limit must be at least 1.") }
     }
 
     func run() throws {

@@ -9,17 +9,20 @@ import Node
 
 /// What `restore` and `recover` make: a single server, or the first node of a new cluster.
 struct FounderOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The data folder to make, new or empty.", valueName: "folder"), completion: .directory)
+    @Option(
+        help: ArgumentHelp("The data folder to create; it must be new or empty.", valueName: "folder"),
+        completion: .directory
+    )
     var data: String
 
     @Option(
-        help: ArgumentHelp("For a cluster: this node's certificates, of a new authority.", valueName: "folder"),
+        help: ArgumentHelp("For a cluster: this node's certificates, from a new CA.", valueName: "folder"),
         completion: .directory
     )
     var certs: String?
 
     @Option(
-        help: ArgumentHelp("Make that authority here, and a certificate for node 1 in --certs.", valueName: "folder"),
+        help: ArgumentHelp("Create that CA here, and a certificate for node 1 in --certs.", valueName: "folder"),
         completion: .directory
     )
     var newCa: String?
@@ -32,7 +35,7 @@ struct FounderOptions: ParsableArguments {
 
     func validate() throws {
         guard (certs != nil && address != nil) || [certs, address, newCa, listen].allSatisfy({ $0 == nil }) else {
-            throw ValidationError("Expected both --certs and --address for a cluster, or neither for a single server.")
+            throw ValidationError("Pass both --certs and --address for a cluster, or neither for a single server.")
         }
     }
 
@@ -43,7 +46,7 @@ struct FounderOptions: ParsableArguments {
         if let newCa, access("\(certs)/\(CertificateFolder.certificateName)", F_OK) != 0 {
             guard access("\(newCa)/\(CertificateFolder.authorityName)", F_OK) != 0 else {
                 throw ServeFailure(
-                    "Expected a new folder for --new-ca, but '\(newCa)' holds an authority; name another"
+                    "'\(newCa)' already contains a CA; give --new-ca a new folder"
                 )
             }
             let hosts = [try HostName(own.host)]
@@ -67,10 +70,10 @@ struct FounderOptions: ParsableArguments {
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Make a new server or cluster from a backup.",
+        abstract: "Restore a backup into a new server or cluster.",
         discussion: """
-            For a cluster, restore on one machine, start it, and add the others with "thalweg cluster join \
-            --voter". The cluster gets a new id, and keys that the old one issued are never issued again.
+            For a cluster, restore on one machine, start it, and add the others with "thalweg cluster join --voter". \
+            The cluster gets a new id, and never reuses keys that the old one issued.
 
             Examples:
               thalweg restore --from /backup/thalweg --data data
@@ -88,7 +91,7 @@ struct RestoreCommand: AsyncParsableCommand {
     var from: String
 
     @Option(
-        help: ArgumentHelp("The moment to go back to. Default: the latest there is.", valueName: "time"),
+        help: ArgumentHelp("The point in time to restore. Default: the latest available.", valueName: "time"),
         transform: { text in
             guard let time = DateTime.milliseconds(text), time > 0 else {
                 throw ValidationError("Expected a time with its zone, like 2027-03-01T13:05:00Z.")
@@ -115,12 +118,12 @@ struct RestoreCommand: AsyncParsableCommand {
 struct RecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Make a new cluster from the survivors of a lost majority.",
+        abstract: "Create a new cluster from the surviving nodes after losing a majority.",
         discussion: """
-            For when most voters are gone for good; this is also how a standby site takes over. Stop one survivor, \
-            leave the others running, and run this on the stopped one. It shows how far each survivor is and what \
-            may be lost, asks for confirmation, and takes every group from its best survivor. It refuses while a \
-            majority answers. The old data folder stays usable.
+            Use this when most voters are permanently lost, or to fail over to a standby site. Stop one surviving \
+            node, leave the others running, and run this on the stopped one. It shows each survivor's progress and \
+            what may be lost, asks for confirmation, and copies each group from its most up-to-date survivor. It \
+            refuses to run while a majority responds. The old data folder stays usable.
 
             Example:
               thalweg recover --from data.old --data data \\
@@ -133,7 +136,7 @@ struct RecoverCommand: AsyncParsableCommand {
 
     @OptionGroup var founder: FounderOptions
 
-    @Option(help: ArgumentHelp("Confirm without being asked, with the old cluster's id.", valueName: "id"))
+    @Option(help: ArgumentHelp("Skip the prompt by giving the old cluster's id.", valueName: "id"))
     var confirm: String?
 
     @Option(help: ArgumentHelp("How long to look for the other nodes.", valueName: "seconds"))
@@ -143,7 +146,7 @@ struct RecoverCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (1...3_600).contains(wait) else {
-            throw ValidationError("Expected 1 to 3600 seconds for --wait, but got \(wait).")
+            throw ValidationError("--wait must be between 1 and 3600 seconds.")
         }
     }
 

@@ -21,7 +21,7 @@ struct ServeCommand: AsyncParsableCommand {
             It shuts down gracefully on SIGTERM or Ctrl-C. After a crash or power cut just start it again: \
             everything that was acknowledged is there.
 
-            EXAMPLES
+            Examples:
               thalweg serve
               thalweg serve --data /var/lib/thalweg --port 9090
               thalweg serve --history-retention 30d

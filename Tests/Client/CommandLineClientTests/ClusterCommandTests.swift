@@ -312,7 +312,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         #expect(
             report.lines(style: .plain) == [
                 "DIFFERENT  group 1: the states of nodes 1, 2, 3, 4 differ at entry 7",
-                "  - the rows of node 2 are not what it wrote: they were changed from outside",
+                "  - the rows of node 2 do not match its digest: they were changed from outside",
                 "  - node 4 was left out: it is away", "  - the majority: node 1, node 3",
                 "  - rows of instances that have ended differ; they are on their way to the history", "  variable 12",
                 "    node 4 does not have it", "    value on node 1: 4",

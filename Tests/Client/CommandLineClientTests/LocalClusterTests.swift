@@ -78,7 +78,7 @@ import Testing
 
     @Test(arguments: [(0, 8_080), (10, 8_080), (3, -1), (3, 65_534)])
     func `wrong numbers are refused`(_ count: Int, _ port: Int) {
-        #expect(refusal { _ = try LocalClusterDefinition(count: count, httpPort: port) }.hasPrefix("Expected"))
+        #expect(refusal { _ = try LocalClusterDefinition(count: count, httpPort: port) }.contains("must be between"))
     }
 
     // MARK: Folder
@@ -138,7 +138,7 @@ import Testing
 
             let text = refusal { _ = try LocalCluster(folder: folder, wanted: nil, isFresh: true) }
 
-            #expect(text.contains("removes only what this command has made"), "\(text)")
+            #expect(text.contains("removes only what this command has created"), "\(text)")
             #expect(FileManager.default.fileExists(atPath: "\(folder)/letter"))
         }
     }
@@ -153,7 +153,7 @@ import Testing
 
             let error = await #expect(throws: LocalClusterError.self) { try await cluster.run(binary: binary) }
 
-            #expect(error?.description.contains("every node has ended by itself") == true)
+            #expect(error?.description.contains("all nodes have exited") == true)
         }
     }
 

@@ -188,7 +188,7 @@ import Testing
         }
 
         #expect(policy(404) == .giveUp("job 7 was not found"))
-        #expect(policy(400) == .reportRefusal("the server refused job 7 as invalid"))
+        #expect(policy(400) == .reportRefusal("the server rejected job 7 as invalid"))
         #expect(policy(413) == .reportRefusal("job 7 is too large"))
     }
 }

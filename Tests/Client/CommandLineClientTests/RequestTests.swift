@@ -174,7 +174,7 @@ import Testing
     }
 
     @Test func `two files of one name are refused`() {
-        #expect(throws: ClientFailure.usage("Expected files of different names, but got a.bpmn twice")) {
+        #expect(throws: ClientFailure.usage("two files are named a.bpmn; rename one, or deploy them separately")) {
             try DeployCommand.form(of: ["x/a.bpmn", "y/a.bpmn"], tenantID: nil) { _ in [] }
         }
     }

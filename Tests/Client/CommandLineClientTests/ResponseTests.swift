@@ -14,12 +14,12 @@ import Testing
 
     @Test(
         arguments: [
-            (400, ClientFailure.Code.refused, "the server refused process instance 42 as invalid: why"),
-            (403, .refused, "you are not allowed to do this to process instance 42: why"),
+            (400, ClientFailure.Code.refused, "the server rejected process instance 42 as invalid: why"),
+            (403, .refused, "permission denied for process instance 42: why"),
             (404, .refused, "process instance 42 was not found: why"),
             (409, .refused, "process instance 42 is not in a state that allows this: why"),
-            (500, .refused, "the server failed on process instance 42: why; its log says more"),
-            (418, .refused, "the server answered 418 for process instance 42: why"),
+            (500, .refused, "internal server error for process instance 42: why; see the server's log"),
+            (418, .refused, "the server returned status 418 for process instance 42: why"),
         ])
     func `a problem becomes one sentence`(status: Int, code: ClientFailure.Code, text: String) {
         let failure = Problem(self.response(status, "why.")).failure(for: self.request)

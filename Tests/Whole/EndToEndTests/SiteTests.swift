@@ -37,7 +37,7 @@ import Testing
                 members.map { $0["votesIn"].arrayValue?.count } == [1, 1, 2, 2]
             }
             let standby = ["cluster", "join", "--standby"] + (try await Self.newcomer(cluster, 5))
-            try await cluster[1].expectRefusal(standby, "a standby site is not supported")
+            try await cluster[1].expectRefusal(standby, "requires a single instance group")
             try await cluster[1].insist(
                 .post("/thalweg/v1/cluster/placement/drain", #"{"nodeId":1,"isDraining":true}"#)
             )
@@ -79,7 +79,7 @@ import Testing
             }
             try await cluster.untilHealthy(3)
             let replace = ["cluster", "replace", "3"] + (try await Self.newcomer(cluster, 4))
-            try await cluster[3].expectRefusal(replace, "it is connected")
+            try await cluster[3].expectRefusal(replace, "is still connected")
             let status = try await cluster[3].client(["cluster", "status"])
             #expect(status.output.contains("site north (node 1): the other sites are a majority"), "\(status)")
             try await cluster[1].kill()
@@ -122,7 +122,7 @@ import Testing
             recover += ["--wait", "5", "--address", "127.0.0.1:\(try FreePorts.find(1)[0])", "--certs"]
             try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/certs2"], "belongs to the old one")
             recover += ["\(cluster.folder)/new-certs", "--new-ca"]
-            try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/ca"], "a new folder for --new-ca")
+            try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/ca"], "give --new-ca a new folder")
             recover += ["\(cluster.folder)/new-ca"]
             let plan = try await cluster[2].client(recover)
             #expect(plan.ending == .exited(2) && plan.output.contains("No answer from node 1."), "\(plan)")

@@ -35,7 +35,7 @@ import Testing
             _ = try await user.outcome(of: instance)
 
             let partial = try await cluster[3].client(["logs", instance, "--whole"])
-            #expect(partial.errors.contains("node 1 does not answer") && partial.errors.contains("bytes 1 to "))
+            #expect(partial.errors.contains("node 1 is not responding") && partial.errors.contains("bytes 1 to "))
             #expect(partial.output.contains("\n1\n2\n") && partial.output.contains("\n350000\n"))
             try await cluster.start(1)
             let whole = try await cluster[3].client(["logs", instance, "--whole"])

@@ -6,11 +6,11 @@ import ProcessKit
 package struct ContextCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "context",
-        abstract: "Save servers and logins under a name, and switch between them.",
+        abstract: "Save server addresses and credentials under a name, and switch between them.",
         discussion: """
-            Contexts are kept in ~/.config/thalweg/contexts.json, or in THALWEG_CONFIG; only you can read that file. \
-            Options come first, then a context named by --context, then THALWEG_URL and the like, then the current \
-            context. The current context is not used for a server that it does not list.
+            Contexts are stored in ~/.config/thalweg/contexts.json, or in the file THALWEG_CONFIG; only you can read \
+            it. The order of precedence is: options, the context named by --context, environment variables such as \
+            THALWEG_URL, the current context. The current context is not used for a server that it does not list.
 
             Example:
               thalweg context set prod --url https://a:8080,https://b:8080 --user ada
@@ -32,9 +32,15 @@ package struct ContextCommand: AsyncParsableCommand {
     }
 
     struct List: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the contexts, without their secrets.")
+        static let configuration = CommandConfiguration(
+            abstract: "List the contexts, without their secrets.",
+            discussion: """
+                Example:
+                  thalweg context list
+                """
+        )
 
-        @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+        @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
         var isJSON = false
 
         func run() throws {
@@ -61,10 +67,11 @@ package struct ContextCommand: AsyncParsableCommand {
     struct Save: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Save a context, or change one. The first becomes the current one.",
+            abstract: "Create or update a context. The first one becomes the current context.",
             discussion: """
-                What you leave out stays as it is; an empty value removes it. A password or token is asked for, or \
-                read as one line from standard input. With --user alone, each command asks for the password.
+                Omitted options keep their values; an empty value removes the setting. A password or token is prompted \
+                for, or read as one line from standard input. With --user alone, every command prompts for the \
+                password.
 
                 Example:
                   thalweg context set billing --url https://a:8080 --save-token < token
@@ -74,7 +81,7 @@ package struct ContextCommand: AsyncParsableCommand {
         @Argument(help: "The context's name.")
         var name: String
 
-        @Option(help: "The server's address, or those of several nodes with commas between them.")
+        @Option(help: "The server's address, or a comma-separated list of nodes.")
         var url: String?
 
         @Option(
@@ -92,7 +99,7 @@ package struct ContextCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("The tenant to work in.", valueName: "id"))
         var tenant: String?
 
-        @Option(help: ArgumentHelp("Who logs in with a password.", valueName: "name"))
+        @Option(help: ArgumentHelp("The user name to log in with.", valueName: "name"))
         var user: String?
 
         @Flag(help: "Save the user's password, unencrypted.")
@@ -102,9 +109,9 @@ package struct ContextCommand: AsyncParsableCommand {
         var saveToken = false
 
         func validate() throws {
-            guard !self.name.isEmpty else { throw ValidationError("Expected a name") }
+            guard !self.name.isEmpty else { throw ValidationError("The context name must not be empty.") }
             if self.saveToken, self.savePassword || self.user != nil {
-                throw ValidationError("Expected --save-token without --user and --save-password")
+                throw ValidationError("--save-token cannot be combined with --user or --save-password.")
             }
         }
 
@@ -129,14 +136,16 @@ package struct ContextCommand: AsyncParsableCommand {
             try set(\.authorityFile, self.caFile, isFile: true)
             try set(\.certificateFile, self.certFile, isFile: true)
             try set(\.keyFile, self.keyFile, isFile: true)
-            guard context.url != nil else { throw ClientFailure.usage("Expected --url for context \(self.name)") }
+            guard context.url != nil else {
+                throw ClientFailure.usage("context \(self.name) has no server address; set one with --url")
+            }
             if self.user != nil { (context.password, context.token) = (nil, nil) }
             if self.saveToken {
                 (context.user, context.password) = (nil, nil)
                 context.token = try PasswordPrompt.secret("Token: ", noun: "token")
             }
             if self.savePassword {
-                guard context.user != nil else { throw ClientFailure.usage("Expected --user with --save-password") }
+                guard context.user != nil else { throw ClientFailure.usage("--save-password requires --user") }
                 context.password = try PasswordPrompt.secret("Password: ")
             }
             _ = try context.settings()
@@ -145,7 +154,13 @@ package struct ContextCommand: AsyncParsableCommand {
     }
 
     struct Use: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make a context the current one.")
+        static let configuration = CommandConfiguration(
+            abstract: "Switch to a context.",
+            discussion: """
+                Example:
+                  thalweg context use prod
+                """
+        )
 
         @Argument(help: "The context's name. Without one, no context is current.")
         var name: String?
@@ -160,7 +175,13 @@ package struct ContextCommand: AsyncParsableCommand {
     }
 
     struct Delete: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Forget a context. Its token stays valid.")
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a context. Its token stays valid.",
+            discussion: """
+                Example:
+                  thalweg context delete prod
+                """
+        )
 
         @Argument(help: "The context's name.")
         var name: String

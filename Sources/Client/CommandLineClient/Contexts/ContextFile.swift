@@ -44,7 +44,7 @@ struct ContextFile: Equatable, Sendable {
         var facts = stat()
         guard let path, stat(path, &facts) == 0 else { return ContextFile() }
         guard facts.st_mode & 0o077 == 0 else {
-            throw .usage("Expected that only you can read and write \(path); run: chmod 600 \(path)")
+            throw .usage("other users can access \(path); run: chmod 600 \(path)")
         }
         let document = try JSONText.object(try FileContents.read(path, limit: 1 << 20), from: path)
         var file = ContextFile(current: document.member("current")?.stringValue)
@@ -63,7 +63,9 @@ struct ContextFile: Equatable, Sendable {
 
     /// Replaces the file in one step, by one that nobody else could ever read.
     func save(_ path: String? = standardPath) throws {
-        guard let path else { throw ClientFailure.usage("Expected HOME or THALWEG_CONFIG to say where contexts go") }
+        guard let path else {
+            throw ClientFailure.usage("there is no place to save contexts; set HOME or THALWEG_CONFIG")
+        }
         var (document, contexts) = (JSONFields(texts: ["current": self.current]), JSONFields())
         for name in self.contexts.keys.sorted() { contexts[name] = self.contexts[name]?.document }
         document["contexts"] = contexts.value

@@ -6,8 +6,8 @@ package struct CommonOptions: ParsableArguments {
     @Option(
         name: [.customLong("url"), .customLong("server")],
         help: ArgumentHelp(
-            "The server's address, or those of several nodes with commas between them. Default: THALWEG_URL, "
-                + "else \(ServerAddress.standard).",
+            "The server's address, or a comma-separated list of nodes. Default: THALWEG_URL, else "
+                + "\(ServerAddress.standard).",
             valueName: "url"
         )
     )
@@ -25,7 +25,7 @@ package struct CommonOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Deploy, start, send, work and list in this tenant. Default: THALWEG_TENANT.",
+            "The tenant to work in. Default: THALWEG_TENANT.",
             valueName: "id"
         )
     )
@@ -33,7 +33,7 @@ package struct CommonOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Use these saved settings (see: thalweg context). Default: THALWEG_CONTEXT.",
+            "The context to use (see: thalweg context). Default: THALWEG_CONTEXT.",
             valueName: "name"
         )
     )
@@ -42,7 +42,7 @@ package struct CommonOptions: ParsableArguments {
     @Flag(name: .customLong("wide"), help: "Show all columns and exact times, however wide the terminal is.")
     var isWide = false
 
-    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     package var isJSON = false
 
     package init() {}

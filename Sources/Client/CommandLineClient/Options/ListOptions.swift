@@ -14,7 +14,7 @@ package struct ListOptions: ParsableArguments {
 
     @Flag(
         name: .customLong("stale"),
-        help: "Show what the node has, without asking the leader. Works without a quorum."
+        help: "Read from this node without contacting the leader. Works without a quorum."
     )
     var isStale = false
 
@@ -23,9 +23,11 @@ package struct ListOptions: ParsableArguments {
     @OptionGroup package var watch: WatchOption
 
     package func validate() throws {
-        if self.isUnlimited, self.watch.isOn { throw ValidationError("Expected --watch with --limit, not with --all") }
+        if self.isUnlimited, self.watch.isOn {
+            throw ValidationError("--watch cannot be combined with --all. Use --limit instead.")
+        }
         guard self.limit >= 1, self.limit <= 1_000_000 else {
-            throw ValidationError("Expected a limit of 1 to 1000000, but got \(self.limit)")
+            throw ValidationError("--limit must be between 1 and 1000000.")
         }
     }
 

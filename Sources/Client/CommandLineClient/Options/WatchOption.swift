@@ -5,7 +5,7 @@ import Synchronization
 package struct WatchOption: ParsableArguments {
     @Flag(
         name: .customLong("watch"),
-        help: "Keep it up to date until Ctrl-C. With --json, print the lines that are new."
+        help: "Refresh until Ctrl-C. With --json, print only new lines."
     )
     package var isOn = false
 

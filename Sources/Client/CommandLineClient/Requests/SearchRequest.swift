@@ -78,7 +78,7 @@ package struct SearchPage: Equatable, Sendable {
     package init(_ answer: JSONValue) throws(ClientFailure) {
         guard let items = answer.member("items")?.arrayValue else {
             throw ClientFailure.refused(
-                "Expected a list of items in the server's answer, but got something else; is this a /v2 API?"
+                "the response has no list of items; check that --url points to a Thalweg server"
             )
         }
         self.items = items

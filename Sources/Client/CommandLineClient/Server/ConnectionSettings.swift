@@ -50,11 +50,13 @@ package enum Credentials: Equatable, Sendable {
     package init(token: String?, user: String?, password: String?) throws(ClientFailure) {
         if let token, !token.isEmpty {
             guard token.utf8.allSatisfy({ $0 > 32 && $0 < 127 }) else {
-                throw .usage("Expected a token of printable ASCII characters in THALWEG_TOKEN")
+                throw .usage(
+                    "THALWEG_TOKEN contains spaces or characters that are not printable ASCII; copy the token again"
+                )
             }
             self = .bearer(token)
         } else if let user, !user.isEmpty {
-            guard !user.contains(":") else { throw .usage("Expected a user name without a colon in THALWEG_USER") }
+            guard !user.contains(":") else { throw .usage("THALWEG_USER must not contain a colon") }
             self = .basic(user: user, password: password ?? "")
         } else {
             self = .none

@@ -129,7 +129,7 @@ package final class ObjectTransfer: Sendable {
             // Before the last piece goes out.
             if let source, done >= source.size || piece.readableBytes == 0 {
                 guard done == source.size, Source(descriptor) == source else {
-                    throw ClientFailure.usage("the file changed while it was read")
+                    throw ClientFailure.usage("the file changed while it was read; try again when nothing writes to it")
                 }
             }
             return piece.readableBytes == 0 ? nil : piece
@@ -147,7 +147,7 @@ package final class ObjectTransfer: Sendable {
         body: () -> HTTPClientRequest.Body
     ) async throws -> JSONValue {
         guard (terms.contentType + (terms.ifMatch ?? "")).utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
-            throw ClientFailure.usage("Expected nothing but ASCII in a content type and an ETag")
+            throw ClientFailure.usage("the content type and the ETag must contain only ASCII characters")
         }
         var request = request
         request.ifMatch = terms.ifMatch

@@ -48,7 +48,12 @@ package struct ServerConnection: Sendable {
         guard let file = settings.certificateFile else { return security }
         guard let chain = try? NIOSSLCertificate.fromPEMFile(file),
             let key = try? NIOSSLPrivateKey(file: settings.keyFile ?? file, format: .pem)
-        else { throw .usage("Expected THALWEG_CERT_FILE and THALWEG_KEY_FILE to name a PEM certificate and its key") }
+        else {
+            throw .usage(
+                "cannot load the client certificate; set THALWEG_CERT_FILE and THALWEG_KEY_FILE to a PEM "
+                    + "certificate and its key"
+            )
+        }
         security.certificateChain = chain.map { .certificate($0) }
         security.privateKey = .privateKey(key)
         return security
@@ -92,7 +97,7 @@ package struct ServerConnection: Sendable {
                 failures.append(problem.failure(for: request, at: address))
                 guard untried.isEmpty else { continue }
                 guard failures.count > 1 else { throw failures[0] }
-                let lines = ["none of the \(failures.count) nodes answers:"] + failures.map(\.message)
+                let lines = ["none of the \(failures.count) nodes responds:"] + failures.map(\.message)
                 throw ClientFailure(code: .unavailable, message: lines.joined(separator: "\n  "))
             }
         }
@@ -106,8 +111,9 @@ package struct ServerConnection: Sendable {
             )
             if let nodes = response.headers.first(name: "Thalweg-Unconfirmed-Nodes") {
                 Console.note(
-                    "Warning: not confirmed by node \(TerminalText.sanitized(nodes)). A node that runs, but is cut off "
-                        + "from the others, goes on with the old rights until it is back or stopped."
+                    "Warning: not confirmed by node \(TerminalText.sanitized(nodes)). If it is running but "
+                        + "partitioned from the others, it keeps using the old permissions until it reconnects or "
+                        + "is stopped."
                 )
             }
             let body = try await response.body.collect(upTo: Self.answerBytesLimit)
@@ -117,7 +123,10 @@ package struct ServerConnection: Sendable {
         } catch let error as HTTPClientError where error == .cancelled {
             throw CancellationError()
         } catch is NIOTooManyBytesError {
-            throw ClientFailure.refused("the server's answer is larger than \(Self.answerBytesLimit) bytes")
+            throw ClientFailure.refused(
+                "the server's response is larger than \(Self.answerBytesLimit) bytes; request less, for example with "
+                    + "--limit"
+            )
         } catch {
             throw TransportProblem(error)
         }
@@ -213,8 +222,8 @@ enum TransportProblem: Error, Equatable {
     init(_ error: any Error) {
         if let failure = error as? HTTPClientError {
             switch failure {
-            case .connectTimeout: self = .notConnected("no answer to the connection attempt")
-            case .tlsHandshakeTimeout: self = .notSecured("no answer to the TLS handshake")
+            case .connectTimeout: self = .notConnected("the connection attempt timed out")
+            case .tlsHandshakeTimeout: self = .notSecured("the TLS handshake timed out")
             case .deadlineExceeded, .readTimeout: self = .timedOut
             case .getConnectionFromPoolTimeout: self = .notConnected("no free connection in time")
             case .remoteConnectionClosed: self = .connectionLost("the server closed the connection")
@@ -222,7 +231,7 @@ enum TransportProblem: Error, Equatable {
             }
         } else if let failure = error as? NIOConnectionError {
             if failure.dnsAError != nil || failure.dnsAAAAError != nil, failure.connectionErrors.isEmpty {
-                self = .notConnected("the host name \(failure.host) could not be looked up")
+                self = .notConnected("the host name \(failure.host) could not be resolved")
             } else {
                 self = .notConnected(Self.reason(failure.connectionErrors.first?.error))
             }
@@ -288,14 +297,14 @@ enum TransportProblem: Error, Equatable {
         case .timedOut:
             return ClientFailure(
                 code: .unknown,
-                message: "no answer from \(address.base) for \(request.subject) within "
-                    + "\(DurationArgument(milliseconds: Int64(request.timeout.wholeMilliseconds))); "
-                    + "it may still have happened, so check before you repeat it"
+                message: "no response from \(address.base) for \(request.subject) within "
+                    + "\(DurationArgument(milliseconds: Int64(request.timeout.wholeMilliseconds))); the request "
+                    + "may have been applied, so check before you repeat it"
             )
         case .connectionLost(let reason):
             return ClientFailure(
                 code: request.isRead ? .unavailable : .unknown,
-                message: "lost the connection to \(address.base) before the answer for \(request.subject) came: "
+                message: "lost the connection to \(address.base) before the response for \(request.subject) arrived: "
                     + (request.isRead ? reason : "\(reason); check before you repeat it")
                     + (address.isSecure ? "" : "; if it serves TLS, use https://")
             )

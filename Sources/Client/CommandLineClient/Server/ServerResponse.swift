@@ -11,7 +11,9 @@ package struct ServerResponse: Equatable, Sendable {
         do {
             return try JSONParser.parse(self.body)
         } catch {
-            throw .refused("Expected JSON from the server, but got something else (\(error.description))")
+            throw .refused(
+                "the response is not valid JSON (\(error.description)); check that --url points to a Thalweg server"
+            )
         }
     }
 }
@@ -75,23 +77,22 @@ package struct Problem: Equatable, Sendable {
         let reason = self.detail.isEmpty ? self.title : self.detail
         let because = reason.isEmpty ? "" : ": \(Self.withoutFullStop(reason))"
         switch self.status {
-        case 400: return "the server refused \(subject) as invalid\(because)"
+        case 400: return "the server rejected \(subject) as invalid\(because)"
         case 401:
-            return "the server wants to know who you are\(because); "
-                + "set THALWEG_TOKEN, or THALWEG_USER and THALWEG_PASSWORD, or use a context"
-        case 403: return "you are not allowed to do this to \(subject)\(because)"
+            return "authentication is required\(because); set THALWEG_TOKEN, or THALWEG_USER and THALWEG_PASSWORD, or "
+                + "use a context"
+        case 403: return "permission denied for \(subject)\(because)"
         case 404: return "\(subject) was not found\(because)"
         case 409: return "\(subject) is not in a state that allows this\(because)"
         case 413: return "\(subject) is too large\(because)"
         case 429: return "the server is too busy for \(subject)\(because); try again later"
-        case 500: return "the server failed on \(subject)\(because); its log says more"
+        case 500: return "internal server error for \(subject)\(because); see the server's log"
         case 503:
-            return "the server cannot take requests now, nothing was changed\(because); "
-                + "look at the cluster with: thalweg status"
+            return "the server is unavailable, nothing was changed\(because); check the cluster with: thalweg status"
         case 504:
-            return "the server did not know the outcome for \(subject) in time\(because); "
-                + "it may still happen, so check before you repeat it"
-        default: return "the server answered \(self.status) for \(subject)\(because)"
+            return "the request for \(subject) timed out\(because); it may still be applied, so check before you "
+                + "repeat it"
+        default: return "the server returned status \(self.status) for \(subject)\(because)"
         }
     }
 

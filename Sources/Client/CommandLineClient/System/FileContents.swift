@@ -41,7 +41,7 @@ package enum FileContents {
             }
             bytes.append(contentsOf: chunk[..<count])
             guard bytes.count <= limit else {
-                throw .usage("Expected at most \(limit) bytes in \(name), but got more")
+                throw .usage("\(name) is too large; the limit is \(limit) bytes")
             }
         }
     }

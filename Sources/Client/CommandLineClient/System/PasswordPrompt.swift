@@ -3,13 +3,13 @@ import Glibc
 /// Reads passwords and tokens. They are never arguments, which every local user could see.
 package enum PasswordPrompt {
     /// What a command's help says about it.
-    package static let explanation = "The password is asked for, or read as one line from standard input."
+    package static let explanation = "The password is prompted for, or read as one line from standard input."
 
     /// A new password, which a person types twice.
     package static func read(for username: String) throws(ClientFailure) -> String {
         let password = try Self.secret("New password for \(TerminalText.sanitized(username)): ")
-        guard Self.ask("The same again: ") ?? password == password else {
-            throw .usage("Expected the same password twice")
+        guard Self.ask("Repeat the password: ") ?? password == password else {
+            throw .usage("the passwords do not match; try again")
         }
         return password
     }
@@ -17,7 +17,7 @@ package enum PasswordPrompt {
     /// From the terminal, or else a line of standard input.
     package static func secret(_ question: String, noun: String = "password") throws(ClientFailure) -> String {
         guard let line = Self.ask(question) ?? readLine(), !line.isEmpty else {
-            throw .usage("Expected a \(noun) on standard input")
+            throw .usage("no \(noun) was given; type it at the prompt, or pass it on standard input")
         }
         return line
     }

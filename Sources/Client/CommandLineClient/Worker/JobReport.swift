@@ -24,9 +24,9 @@ extension JobReport {
             text = "failed after \(time), \(retries) \(retries == 1 ? "retry" : "retries") left: \(message)"
         case .threw(let code, let message, _):
             text = "BPMN error \(code) after \(time)" + (message.isEmpty ? "" : ": \(message)")
-        case .released(_, let reason): text = "given up after \(time): \(reason)"
+        case .released(_, let reason): text = "released after \(time): \(reason)"
         }
-        let unreported = self.reportFailure.map { " (the server does not know: \($0))" } ?? ""
+        let unreported = self.reportFailure.map { " (not reported to the server: \($0))" } ?? ""
         return TerminalText.sanitized("job \(self.jobKey) \(text)\(unreported)")
     }
 

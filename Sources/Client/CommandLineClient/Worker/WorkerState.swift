@@ -68,8 +68,8 @@ package struct WorkerState: Equatable, Sendable {
             switch self {
             case .lostServer(let text): text
             case .foundServer: "connected again"
-            case .ending(0): "ending"
-            case .ending(let running): "ending; waiting for \(running) running, once more to kill them"
+            case .ending(0): "shutting down"
+            case .ending(let running): "shutting down; waiting for \(running) running, interrupt again to kill them"
             }
         }
     }
@@ -197,7 +197,8 @@ package struct WorkerState: Equatable, Sendable {
         guard !self.isStopping else {
             self.isFinished = true
             return [
-                .killAll, .finish(ClientFailure(code: .interrupted, message: "ended at once; running jobs killed")),
+                .killAll,
+                .finish(ClientFailure(code: .interrupted, message: "stopped immediately; running jobs were killed")),
             ]
         }
         self.isStopping = true

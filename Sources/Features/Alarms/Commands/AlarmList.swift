@@ -10,7 +10,7 @@ struct AlarmList: Sendable {
     func lines(width: Int?, style: TextStyle) -> [String] {
         var lines: [String] = []
         if document.member("noQuorum")?.boolValue == true {
-            lines += [style.bad("No quorum: this is only what this node sees."), ""]
+            lines += [style.bad("No quorum: this is only this node's view."), ""]
         }
         lines +=
             items.isEmpty
@@ -22,7 +22,9 @@ struct AlarmList: Sendable {
         }
         if !table.rows.isEmpty { lines += [""] + table.lines(fitting: width) }
         if document.member("channels")?.arrayValue == [] {
-            lines += ["", "This node has no channels, so nobody is notified. See 'thalweg serve --help'."]
+            lines += [
+                "", "This node has no channels, so no notifications are sent. Set them with 'thalweg serve --alarms'.",
+            ]
         }
         return lines
     }

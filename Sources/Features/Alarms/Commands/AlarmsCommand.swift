@@ -7,6 +7,11 @@ struct AlarmsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "alarms",
         abstract: "List, watch, acknowledge and silence alarms; test channels.",
+        discussion: """
+            Examples:
+              thalweg alarms
+              thalweg alarms silence node-3 --for 2h
+            """,
         subcommands: [List.self, History.self, Acknowledge.self, Silence.self, Unsilence.self, Test.self],
         defaultSubcommand: List.self
     )
@@ -21,7 +26,7 @@ struct AlarmsCommand: AsyncParsableCommand {
                   thalweg alarms
                   thalweg alarms --watch
 
-                With --json the server's answer is printed; with --watch, one line for each alarm that changes.
+                With --json the server's response is printed; with --watch, one line for each alarm that changes.
                 """
         )
 
@@ -37,7 +42,7 @@ struct AlarmsCommand: AsyncParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func validate() throws {
-            if watch, strict || all { throw ValidationError("Expected --watch without --all and --strict.") }
+            if watch, strict || all { throw ValidationError("--watch cannot be combined with --all or --strict.") }
         }
 
         func run() async throws {
@@ -104,7 +109,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct Acknowledge: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Say that somebody is on it: no more reminders unless it gets worse.",
+            abstract: "Acknowledge an alarm. Reminders stop unless its severity rises.",
             discussion: "Example:\n  thalweg alarms ack node-down:node-3 --comment 'replacing the disk'",
             aliases: ["ack"]
         )
@@ -127,7 +132,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct Silence: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Keep alarms from notifying anybody, now or in a maintenance window.",
+            abstract: "Silence alarms, now or during a maintenance window.",
             discussion: """
                 Examples:
                   thalweg alarms silence node-3 --for 2h --comment 'new disk'
@@ -135,7 +140,7 @@ struct AlarmsCommand: AsyncParsableCommand {
                 """
         )
 
-        @Argument(help: "An alarm's id, kind or source. A final * matches any rest.")
+        @Argument(help: "An alarm's id, kind or source. A trailing * is a wildcard.")
         var match: String
 
         @Option(name: .customLong("for"), help: "For how long, like 30m or 2h.", transform: DurationArgument.argument)
@@ -144,7 +149,7 @@ struct AlarmsCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("When it starts. Default: now.", valueName: "time"))
         var from: String?
 
-        @Option(help: "Why.")
+        @Option(help: "The reason for the silence.")
         var comment = ""
 
         @OptionGroup var common: CommonOptions
@@ -182,9 +187,10 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct Test: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Send a test notification, and say whether the receiver accepted it.",
+            abstract: "Send a test notification, and report whether the receiver accepted it.",
             discussion: """
-                The node that is asked sends it. Any node may have to send one day, so try each.
+                The node that receives this command sends the notification. Any node may have to send alarms, so test \
+                each.
 
                 Example:
                   thalweg alarms test pager --server http://10.0.0.2:8080

@@ -7,15 +7,16 @@ struct TopCommand: AsyncParsableCommand {
         commandName: "top",
         abstract: "Show nodes, groups, throughput and open alarms, live.",
         discussion: """
-            A node is up; stopped (it said so); crashed (its host refuses connections); silent (nobody hears it); \
-            unreachable (only others hear it); or unknown (not heard yet). BEHIND counts log entries.
+            Node states: up; stopped (shut down gracefully); crashed (its host refuses connections); silent (no node \
+            gets its heartbeats); unreachable (only other nodes get them); unknown (no heartbeat yet). BEHIND is the \
+            replication lag in log entries.
 
-            Ctrl-C quits. When the output is not a terminal, one page is printed.
+            Ctrl-C quits. If the output is not a terminal, one page is printed.
 
             Example:
               thalweg top --server http://10.0.0.1:8080
 
-            With --json one JSON document is printed, with the members nodes, alarms and commandsPerSecond.
+            With --json one JSON document is printed, with the fields nodes, alarms and commandsPerSecond.
             """
     )
 
@@ -59,7 +60,11 @@ struct TopCommand: AsyncParsableCommand {
                 recent = recent.suffix(4) + [try await read(session)]
                 warning = []
             } catch is ClientFailure {
-                warning = [terminal.style.bad("\(session.connection.address.base) does not answer; this is old."), ""]
+                warning = [
+                    terminal.style.bad(
+                        "\(session.connection.address.base) is not responding; this view is out of date."
+                    ), "",
+                ]
             }
         }
     }

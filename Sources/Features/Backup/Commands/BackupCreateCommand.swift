@@ -10,13 +10,13 @@ package struct BackupCreateCommand: AsyncParsableCommand {
         commandName: "create",
         abstract: "Take a backup of a running server or cluster now.",
         discussion: """
-            The server writes it to the folder that it was started with (serve --backup-dir). The backup has \
-            everything that was acknowledged before this command began. Interrupting the command does not stop it.
+            The server writes the backup to its --backup-dir. It contains everything that was acknowledged before this \
+            command started. Interrupting the command does not stop the backup.
 
             Example:
               thalweg backup --server http://10.0.0.1:8080
 
-            With --json one JSON document is printed, with the members path, time and bytes.
+            With --json one JSON document is printed, with the fields path, time and bytes.
             """
     )
 

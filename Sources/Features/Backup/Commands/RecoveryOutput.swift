@@ -51,7 +51,7 @@ package final class RecoveryOutput: Sendable {
 
     /// Prints the result of a trial restore.
     package func verified(_ report: [UInt8]) throws {
-        try show(report) { ["\($0.text("backup")) is sound.", Self.reach($0), ""] + groupLines($0) }
+        try show(report) { ["\($0.text("backup")) is intact.", Self.reach($0), ""] + groupLines($0) }
     }
 
     /// Prints the result of a restore, and what to do next.
@@ -89,13 +89,13 @@ package final class RecoveryOutput: Sendable {
         let lost = (plan["lostNodes"].arrayValue ?? []).compactMap(\.integerValue).map { "node \($0)" }
         var lines = table.lines(fitting: terminal.width) + ["", "The new cluster would start from:"] + groupLines(plan)
         lines += [
-            "", "No answer from \(lost.joined(separator: ", ")).",
+            "", "No response from \(lost.joined(separator: ", ")).",
             "Whatever was acknowledged after these entries will be lost. If those nodes are",
-            "only cut off, two clusters will do the same work: switch them off.",
+            "only partitioned, two clusters will do the same work: shut them down.",
         ]
         if let broken = plan["brokenTransfers"].int64Value, broken > 0 {
             lines += [
-                "Messages, subscriptions or signals that only one of two groups remembers: \(broken).",
+                "Messages, subscriptions or signals that only one of two groups has recorded: \(broken).",
                 "The instances involved may miss a message or get it twice.",
             ]
         }

@@ -13,8 +13,12 @@ struct BundleCommand: AsyncParsableCommand {
         commandName: "bundle",
         abstract: "Check, run and show bundles of jobs.",
         discussion: """
-            A bundle is a file NAME.bundle.yaml. Deployed, it is a process like any other: "thalweg start", \
+            A bundle is a file named NAME.bundle.yaml. Once deployed, it is an ordinary process: "thalweg start", \
             "instances", "incidents" and "processes" work on it.
+
+            Examples:
+              thalweg bundle lint nightly.bundle.yaml
+              thalweg bundle run nightly.bundle.yaml
             """,
         subcommands: [BundleLintCommand.self, BundleRunCommand.self, BundleShowCommand.self, BundleSchemaCommand.self]
     )
@@ -23,7 +27,7 @@ struct BundleCommand: AsyncParsableCommand {
     @Sendable
     static func file(_ path: String) throws -> String {
         guard BundleFile.isNamed(path) else {
-            throw ValidationError("Expected a file whose name ends in .bundle.yaml; rename it")
+            throw ValidationError("A bundle's file name must end in .bundle.yaml. Rename the file.")
         }
         return path
     }
@@ -64,7 +68,7 @@ struct BundleLintCommand: ParsableCommand {
     @Argument(help: ArgumentHelp("Bundles.", valueName: "file"), completion: .file(), transform: BundleCommand.file)
     var files: [String]
 
-    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     var isJSON = false
 
     func run() throws { try LintCommand.check(self.files, isJSON: self.isJSON) }

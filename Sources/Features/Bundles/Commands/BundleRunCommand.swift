@@ -10,24 +10,24 @@ struct BundleRunCommand: AsyncParsableCommand {
         commandName: "run",
         abstract: "Deploy a bundle, start it, and follow the run.",
         discussion: """
-            A bundle that has changed gets a new version, which all later runs use. Further files are deployed with it.
+            A changed bundle gets a new version, which all later runs use. Additional files are deployed with it.
 
-            The run's key goes to standard output, followed by its outputs when it has completed. The steps are told \
-            on standard error. The exit code is 1 if the run stops at an incident or is cancelled, and 4 if the \
-            server is lost meanwhile. Ctrl-C does not end the run.
+            The run's key is printed to standard output, followed by its outputs when it completes. The progress of \
+            its steps is printed to standard error. The exit code is 1 if the run stops at an incident or is \
+            cancelled, and 4 if the connection to the server is lost. Ctrl-C does not cancel the run.
 
             Examples:
               thalweg bundle run nightly.bundle.yaml --input day=2027-01-31
               thalweg bundle run nightly.bundle.yaml upload.bundle.yaml --variables @inputs.json --detach
 
-            With --json one document is printed, with the members processInstanceKey, state, outputs and incidents.
+            With --json one document is printed, with the fields processInstanceKey, state, outputs and incidents.
             """
     )
 
     @Argument(help: "The bundle to run.", completion: .file(), transform: BundleCommand.file)
     var file: String
 
-    @Argument(help: ArgumentHelp("What it calls.", valueName: "other-file"), completion: .file())
+    @Argument(help: ArgumentHelp("Bundles and models that it calls.", valueName: "other-file"), completion: .file())
     var others: [String] = []
 
     @Option(
@@ -73,7 +73,7 @@ struct BundleRunCommand: AsyncParsableCommand {
                 try await run.follow()
             } catch let failure as ClientFailure where failure.code == .unavailable {
                 // That code would tell a script that it may start the run again.
-                let advice = "Run \(key) was started all the same; follow it with: thalweg instance \(key) --watch"
+                let advice = "Run \(key) was started; follow it with: thalweg instance \(key) --watch"
                 throw ClientFailure(code: .unknown, message: "\(failure.message)\n\(advice)", processInstanceKey: key)
             }
         }
@@ -97,7 +97,7 @@ struct BundleRunCommand: AsyncParsableCommand {
         if let strange = object.keys.first(where: { !names.contains($0) }) {
             let known = names.isEmpty ? "It has none." : "It has: \(names.joined(separator: ", "))."
             let hint = Spelling.hint(for: strange, among: names) ?? known
-            throw .usage("Expected an input of \(bundle.name), but got '\(strange)'. \(hint)")
+            throw .usage("\(bundle.name) has no input '\(strange)'. \(hint)")
         }
         return .object(object)
     }
@@ -148,7 +148,7 @@ private struct BundleRun {
     private static func state(_ item: JSONValue) -> String {
         func count(_ name: String) -> Int { item.member(name)?.integerValue ?? 0 }
         let parts = [
-            ("done", count("completed")), ("under way", count("active") - count("incidents")),
+            ("done", count("completed")), ("running", count("active") - count("incidents")),
             ("stopped", count("incidents")), ("failed or cancelled", count("canceled")),
         ].filter { $0.1 > 0 }
         if parts.count == 1, parts[0].1 == 1 { return parts[0].0 }
@@ -174,7 +174,7 @@ private struct BundleRun {
     private func advice(_ incident: JSONValue) -> String {
         let hasJob = !incident.text("jobKey").isEmpty
         guard hasJob || incident.text("errorType") != "UNHANDLED_ERROR_EVENT" else {
-            return "    It has failed for good. End it with: thalweg cancel \(self.key)"
+            return "    It cannot be retried. Cancel it with: thalweg cancel \(self.key)"
         }
         return
             "    Repair the cause, then: thalweg resolve \(incident.text("incidentKey"))\(hasJob ? " --retries 1" : "")"

@@ -64,8 +64,8 @@ struct CertificateReport: Sendable {
 
     private static func remedy(for summary: CertificateSummary) -> String {
         switch summary.subject?.nodeID {
-        case nil where summary.subject != nil: "make a new authority with the same --cluster-id, and renew all nodes"
-        case nil: "make a new one where it came from"
+        case nil where summary.subject != nil: "create a new CA with the same --cluster-id, and renew all nodes"
+        case nil: "request a new one from its issuer"
         default: "renew it with 'thalweg certs renew'"
         }
     }

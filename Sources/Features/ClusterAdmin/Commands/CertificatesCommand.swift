@@ -6,20 +6,18 @@ import CommandLineClient
 struct CertificatesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "certs",
-        abstract: "Make, renew and show the certificates of a cluster's nodes.",
+        abstract: "Create, renew and inspect the certificates of a cluster's nodes.",
         discussion: """
-            The nodes of a cluster talk to each other over TLS and accept each other by certificate: signed by the \
-            cluster's own authority, naming the cluster and the node. The authority's folder (ca.pem, ca.key) \
-            belongs on \
-            a safe machine, not on a node; each node gets a folder of its own (node.pem, node.key, ca.pem).
+            Nodes authenticate each other with mutual TLS. Each certificate is signed by the cluster's own certificate \
+            authority (CA), and names the cluster and the node. Keep the CA's folder (ca.pem, ca.key) on a safe \
+            machine, not on a node. Each node gets its own folder (node.pem, node.key, ca.pem), and needs a renewal \
+            once a year.
 
-            From nothing to three nodes:
+            Examples:
               thalweg certs create-ca --out ca
               thalweg certs create-node --ca ca --node 1 --host 10.0.0.1 --out node1
               thalweg certs create-node --ca ca --node 2 --host 10.0.0.2 --out node2
               thalweg certs create-node --ca ca --node 3 --host 10.0.0.3 --out node3
-
-            Once a year, per node:
               thalweg certs renew --ca ca --certs node1
             """,
         subcommands: [
@@ -45,7 +43,7 @@ struct CertificatesCommand: AsyncParsableCommand {
 
 /// How long a new certificate is valid.
 struct ValidityOptions: ParsableArguments {
-    @Option(help: "How many days it is valid. Default: 3650 for the authority, 365 for a node.")
+    @Option(help: "Validity in days. Default: 3650 for the CA, 365 for a node.")
     var days: Int64?
 
     @Option(name: .customLong("not-after"), parsing: .unconditional, help: .hidden)
@@ -67,11 +65,10 @@ struct ValidityOptions: ParsableArguments {
 struct CreateAuthorityCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create-ca",
-        abstract: "Make the authority of a new cluster.",
+        abstract: "Create the certificate authority (CA) of a new cluster.",
         discussion: """
-            Writes ca.pem and ca.key. Whoever has ca.key can make a node of the cluster: keep it off the nodes, and \
-            keep \
-            a copy, since without it no certificate can be renewed.
+            Writes ca.pem and ca.key. Anyone with ca.key can add a node to the cluster, so keep it off the nodes. Keep \
+            a backup: without it, no certificate can be renewed.
 
             Example:
               thalweg certs create-ca --out ca
@@ -81,12 +78,12 @@ struct CreateAuthorityCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The folder to write to.", valueName: "folder"), completion: .directory)
     var out: String
 
-    @Option(help: ArgumentHelp("The cluster's id, 16 hexadecimal digits. Default: by chance.", valueName: "id"))
+    @Option(help: ArgumentHelp("The cluster's id, 16 hexadecimal digits. Default: random.", valueName: "id"))
     var clusterID: String?
 
     @OptionGroup var validity: ValidityOptions
 
-    @Flag(help: "Replace an authority that is there; the old files stay as ca.pem.old and ca.key.old.")
+    @Flag(help: "Overwrite an existing CA. The old files are kept as ca.pem.old and ca.key.old.")
     var force = false
 
     func run() async throws {
@@ -99,7 +96,7 @@ struct CreateAuthorityCommand: AsyncParsableCommand {
                 isForced: self.force
             )
             try Console.line(
-                "Made the authority of cluster \(issued.subject.clusterID) in \(self.out), valid until "
+                "Created the CA of cluster \(issued.subject.clusterID) in \(self.out), valid until "
                     + "\(UTCTime.text(issued.validity.notAfter)). Keep ca.key safe and off the nodes."
             )
         }
@@ -110,21 +107,21 @@ struct CreateAuthorityCommand: AsyncParsableCommand {
 struct CreateNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create-node",
-        abstract: "Make the key and certificate of a node.",
+        abstract: "Create the key and certificate of a node.",
         discussion: """
-            Writes node.pem, node.key and a copy of the authority's ca.pem: what the node needs, to be copied to its \
-            machine by a safe way. Give every name and address under which the others may reach it.
+            Writes node.pem, node.key and a copy of ca.pem. Copy these to the node's machine over a secure channel. \
+            List every host name and address at which other nodes may reach it.
 
             Example:
               thalweg certs create-node --ca ca --node 1 --host db1.example.com --host 10.0.0.1 --out node1
             """
     )
 
-    @Option(help: ArgumentHelp("The authority's folder.", valueName: "folder"), completion: .directory)
+    @Option(help: ArgumentHelp("The CA's folder.", valueName: "folder"), completion: .directory)
     var ca: String
 
     @Option(
-        help: ArgumentHelp("The node's id, 1 or more. No id is used twice in the life of a cluster.", valueName: "n")
+        help: ArgumentHelp("The node's id, 1 or more. Ids are never reused in a cluster.", valueName: "n")
     )
     var node: UInt64
 
@@ -136,7 +133,7 @@ struct CreateNodeCommand: AsyncParsableCommand {
 
     @OptionGroup var validity: ValidityOptions
 
-    @Flag(help: "Replace a node's files that are there; the old ones stay as node.pem.old and node.key.old.")
+    @Flag(help: "Overwrite existing files. They are kept as node.pem.old and node.key.old.")
     var force = false
 
     func run() async throws {
@@ -152,7 +149,7 @@ struct CreateNodeCommand: AsyncParsableCommand {
                 now: now
             )
             try Console.line(
-                "Made the certificate of node \(self.node) of cluster \(issued.subject.clusterID) in \(self.out), "
+                "Created the certificate of node \(self.node) of cluster \(issued.subject.clusterID) in \(self.out), "
                     + RenewCommand.end(of: issued)
             )
         }
@@ -163,19 +160,18 @@ struct CreateNodeCommand: AsyncParsableCommand {
 struct RenewCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "renew",
-        abstract: "Give a node a new key and certificate with its old id and hosts.",
+        abstract: "Renew a node's key and certificate, keeping its id and hosts.",
         discussion: """
-            Replaces node.key and node.pem; the old pair stays as node.key.old and node.pem.old. To go back, rename \
-            both. \
-            It is safe to run beside a running node and to be interrupted. Afterwards tell the node with SIGHUP, which \
-            closes no connection:
+            Replaces node.key and node.pem. The old files are kept as node.key.old and node.pem.old; rename both to \
+            roll back. It is safe to run while the node runs, and safe to interrupt. Then send the node SIGHUP, which \
+            reloads the certificate without closing connections.
 
             Example:
               thalweg certs renew --ca ca --certs /etc/thalweg/certs && systemctl reload thalweg
             """
     )
 
-    @Option(help: ArgumentHelp("The authority's folder.", valueName: "folder"), completion: .directory)
+    @Option(help: ArgumentHelp("The CA's folder.", valueName: "folder"), completion: .directory)
     var ca: String
 
     @Option(help: ArgumentHelp("The node's folder.", valueName: "folder"), completion: .directory)
@@ -201,7 +197,7 @@ struct RenewCommand: AsyncParsableCommand {
 
     static func end(of issued: ClusterAuthority.Issued) -> String {
         "valid until \(UTCTime.text(issued.validity.notAfter))"
-            + (issued.isCut ? ", when the authority ends: time for a new authority." : ".")
+            + (issued.isCut ? ", when the CA expires. Create a new CA before then." : ".")
     }
 }
 
@@ -209,14 +205,13 @@ struct RenewCommand: AsyncParsableCommand {
 struct ShowCertificatesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
-        abstract: "Show whom certificates name and how long they are valid.",
+        abstract: "Show the subject and expiry date of certificates.",
         discussion: """
-            Takes the folder of a node or an authority, or any file with certificates. In a node's folder it also \
-            checks \
-            that key, certificate and authority fit together.
+            Takes the folder of a node or a CA, or any file with certificates. In a node's folder, it also checks that \
+            key, certificate and CA match.
 
-            The exit code is 1 when a certificate expires within \(CertificateSummary.warningDays) days, has \
-            expired, is not valid yet, or cannot be used.
+            The exit code is 1 if a certificate expires within \(CertificateSummary.warningDays) days, has expired, is \
+            not valid yet, or cannot be used.
 
             Example:
               thalweg certs show /etc/thalweg/certs
@@ -228,7 +223,7 @@ struct ShowCertificatesCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("A folder or a file.", valueName: "folder-or-file"), completion: .file())
     var path: String
 
-    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     var isJSON = false
 
     func run() async throws {

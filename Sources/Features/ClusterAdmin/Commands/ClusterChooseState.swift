@@ -5,15 +5,15 @@ import CommandLineClient
 struct ClusterChooseStateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "choose-state",
-        abstract: "Say whose state is right, where the members cannot settle it themselves.",
+        abstract: "Choose the authoritative state when replicas diverge without a majority.",
         discussion: """
-            Members compare their states all the time; who is in the minority gets another member's state by itself. \
-            Where no state has a majority, as with two voters that differ, commands are refused until you choose. The \
-            others then take over the state of the node you name; what only they had is gone. Everything that was \
-            written is still in the log of every node: keep a copy of the data folders first.
+            Members continuously compare their state, and a member in the minority is repaired automatically. If no \
+            state has a majority, for example with two voters that differ, commands are rejected until you choose one. \
+            The other members then copy the state of the node that you name, and lose whatever only they had. Every \
+            write is still in each node's log, so copy the data folders first.
 
-            "thalweg cluster status" says whether there is anything to choose; if not, the command changes nothing. \
-            "thalweg cluster compare" lists the rows that differ.
+            "thalweg cluster status" shows whether a choice is needed; if not, this command changes nothing. "thalweg \
+            cluster compare" lists the rows that differ.
 
             Example:
               thalweg cluster choose-state 1 --server http://10.0.0.1:8080
@@ -22,7 +22,7 @@ struct ClusterChooseStateCommand: AsyncParsableCommand {
             """
     )
 
-    @Argument(help: ArgumentHelp("Whose state is right.", valueName: "node"), transform: NodeArgument.argument)
+    @Argument(help: ArgumentHelp("The node whose state to keep.", valueName: "node"), transform: NodeArgument.argument)
     var node: NodeArgument
 
     @OptionGroup var common: CommonOptions
@@ -32,7 +32,7 @@ struct ClusterChooseStateCommand: AsyncParsableCommand {
             _ = try await session.withProgress({ "choosing the state of node \(node)" }) {
                 try await session.connection.send(.chooseState(of: node))
             }
-            try session.confirm(node, "chosen", "the state of node \(node) counts; the others take it over now")
+            try session.confirm(node, "chosen", "the state of node \(node) was chosen; the other nodes now copy it")
         }
     }
 }

@@ -6,23 +6,23 @@ import JSON
 struct ClusterStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show whether the cluster is well, its members, and its groups.",
+        abstract: "Show the cluster's health, members and Raft groups.",
         discussion: """
-            All of it is what the server that was asked knows; when in doubt ask another one, too.
+            This is the view of the node that you connect to. If in doubt, check another node too.
 
-            HEALTHY: all is well. DEGRADED: requests are served, but a member is away or something needs a look. \
+            HEALTHY: no problems. DEGRADED: requests are served, but a member is down or something needs attention. \
             UNHEALTHY: a group has no leader, or fewer than a majority of the voters are connected.
 
-            BEHIND is how many decisions a member lacks, CLOCK how far its clock is off. DIGEST sums up the \
-            state at the entry under AS OF: two nodes that show the same entry must show the same digest.
+            BEHIND is a member's replication lag in log entries, and CLOCK its clock offset. DIGEST is a checksum of \
+            the state at the log entry under AS OF: nodes that show the same entry must show the same digest.
 
-            The exit code is 1 when the cluster is unhealthy or the server cannot be reached, and with --strict also \
-            when it is degraded.
+            The exit code is 1 if the cluster is unhealthy or the server is unreachable, and with --strict also if it \
+            is degraded.
 
             Example:
               thalweg cluster status --server http://10.0.0.1:8080
 
-            With --json one JSON document is printed, with the members url, verdict, findings, status and members; \
+            With --json one JSON document is printed, with the fields url, verdict, findings, status and members; \
             with several groups also placement.
             """
     )
@@ -63,7 +63,7 @@ struct ClusterMembersCommand: AsyncParsableCommand {
             Example:
               thalweg cluster members --server http://10.0.0.1:8080
 
-            With --json the server's answer is printed as one JSON document.
+            With --json the server's response is printed as one JSON document.
             """
     )
 
@@ -107,10 +107,10 @@ struct ClusterIDCommand: AsyncParsableCommand {
 struct ClusterAddCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
-        abstract: "Add a node that receives everything and has no vote yet.",
+        abstract: "Add a node as a learner (a non-voting member).",
         discussion: """
-            Mostly "thalweg cluster join" on the new node does this. A node id is never used a second time: whoever \
-            replaces a lost node gets a new one.
+            Usually "thalweg cluster join" on the new node does this for you. Node ids are never reused: the \
+            replacement for a lost node needs a new id.
 
             Example:
               thalweg cluster add 4=10.0.0.4:9301 --server http://10.0.0.1:8080
@@ -120,7 +120,10 @@ struct ClusterAddCommand: AsyncParsableCommand {
     )
 
     @Argument(
-        help: ArgumentHelp("The new node's id and the address the others reach it at.", valueName: "node=host:port"),
+        help: ArgumentHelp(
+            "The new node's id, and the address at which other nodes reach it.",
+            valueName: "node=host:port"
+        ),
         transform: MemberArgument.argument
     )
     var member: MemberArgument
@@ -144,10 +147,10 @@ struct ClusterAddCommand: AsyncParsableCommand {
 struct ClusterPromoteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "promote",
-        abstract: "Give a learner its vote, once it has caught up.",
+        abstract: "Promote a learner to voter, once it has caught up.",
         discussion: """
-            Waits until the learner is connected and has caught up: before that, its vote would only stand in the way. \
-            Promoting a voter again does nothing.
+            Waits until the learner is connected and has caught up, because a lagging voter would delay commits. \
+            Promoting a voter does nothing.
 
             Examples:
               thalweg cluster promote 4 --server http://10.0.0.1:8080
@@ -166,7 +169,7 @@ struct ClusterPromoteCommand: AsyncParsableCommand {
     )
     var timeout = DurationArgument(milliseconds: 600_000)
 
-    @Flag(name: .customLong("no-wait"), help: "Fail at once if it has not caught up.")
+    @Flag(name: .customLong("no-wait"), help: "Fail immediately if it has not caught up.")
     var isImpatient = false
 
     @OptionGroup var common: CommonOptions
@@ -182,12 +185,12 @@ struct ClusterPromoteCommand: AsyncParsableCommand {
 struct ClusterRemoveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Remove a member for good.",
+        abstract: "Remove a member permanently.",
         discussion: """
-            For a node that is lost or retired. Its id and data folder are of no more use: whoever comes in its place \
-            joins under a new id. A leader hands over first. A removal that would leave too few connected voters is \
-            refused. With several groups the node's replicas move to the others first, and the command waits for that; \
-            if you interrupt it, repeat it or call it off with "thalweg cluster groups drain --undo".
+            Use this for a lost or retired node. Its id and data folder cannot be used again: a replacement joins with \
+            a new id. A leader transfers leadership first. A removal that would leave too few connected voters is \
+            rejected. With several groups, the command waits until the node's replicas have moved to other nodes. If \
+            you interrupt it, repeat it, or cancel the removal with "thalweg cluster groups drain --undo".
 
             Example:
               thalweg cluster remove 3 --server http://10.0.0.1:8080
@@ -199,7 +202,7 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The member's id.", valueName: "node"), transform: NodeArgument.argument)
     var node: NodeArgument
 
-    @Flag(name: .customLong("force"), help: "Do it even if too few voters seem to be connected, or only one is left.")
+    @Flag(name: .customLong("force"), help: "Remove it even if too few voters are connected, or only one would remain.")
     var isForced = false
 
     @OptionGroup var common: CommonOptions
@@ -229,10 +232,10 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
 struct ClusterTransferLeaderCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "transfer-leader",
-        abstract: "Hand the leadership of all groups to another voter.",
+        abstract: "Transfer leadership of all groups to another voter.",
         discussion: """
-            For maintenance, or to rehearse it. Nothing is lost meanwhile; a node that shuts down gracefully does the \
-            same by itself.
+            Use this before maintenance, or to rehearse a failover. No data is lost. A node that shuts down gracefully \
+            transfers leadership automatically.
 
             Examples:
               thalweg cluster transfer-leader --server http://10.0.0.1:8080
@@ -243,7 +246,7 @@ struct ClusterTransferLeaderCommand: AsyncParsableCommand {
     )
 
     @Option(
-        help: ArgumentHelp("Who shall lead. Default: whoever is furthest.", valueName: "node"),
+        help: ArgumentHelp("The new leader. Default: the most up-to-date voter.", valueName: "node"),
         transform: NodeArgument.argument
     )
     var to: NodeArgument?

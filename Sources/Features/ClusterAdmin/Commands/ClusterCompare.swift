@@ -9,14 +9,13 @@ struct ClusterCompareCommand: AsyncParsableCommand {
         commandName: "compare",
         abstract: "List the rows in which the members' states differ.",
         discussion: """
-            All members look at their state at the same entry of the log, add up their tables, and are asked closer \
-            and closer where the sums differ. Nothing is changed, and the cluster works on meanwhile; any node may \
-            be asked. It works while the members are in dispute, too: then this shows what \
-            "thalweg cluster choose-state" is about. A member whose state is being replaced, or stands still, cannot \
-            be compared.
+            Each member computes checksums of its tables at the same log entry, and ranges that differ are narrowed \
+            down to rows. Nothing is changed, the cluster keeps serving, and you can connect to any node. This also \
+            works while replicas have diverged, so use it before "thalweg cluster choose-state". A member whose state \
+            is being replaced, or is stalled, cannot be compared.
 
-            For each group it says whose state more than half of the voters have, and for each member whether its rows \
-            come to what it has kept of them all along: if they do not, they were changed from outside.
+            For each group, the output shows which state a majority of the voters has. For each member, it shows \
+            whether the rows match the member's own digest; if not, they were modified outside Thalweg.
 
             Exit codes: 0 the states are the same; 1 they differ; 2 they could not be compared.
 
@@ -30,7 +29,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("node"),
-        help: ArgumentHelp("Whose state; repeat it for each. Default: all voters.", valueName: "node"),
+        help: ArgumentHelp("A node to compare; repeatable. Default: all voters.", valueName: "node"),
         transform: NodeArgument.argument
     )
     var nodes: [NodeArgument] = []
@@ -48,10 +47,10 @@ struct ClusterCompareCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (1...1_000).contains(rows) else {
-            throw ValidationError("Expected 1 to 1000 rows for --rows, but got \(rows).")
+            throw ValidationError("--rows must be between 1 and 1000.")
         }
         guard Set(nodes.map(\.number)).count == nodes.count, nodes.count != 1 else {
-            throw ValidationError("Expected no --node, or two or more different ones.")
+            throw ValidationError("Pass --node for two or more different nodes, or omit it to compare all voters.")
         }
     }
 
@@ -99,7 +98,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
                 }
                 guard document.text("comparisonId") == id else {
                     throw ClientFailure.refused(
-                        "somebody has begun another comparison at this node; repeat the command"
+                        "another comparison was started on this node; repeat the command"
                     )
                 }
                 if document.member("isRunning")?.boolValue != true { return document }
@@ -107,7 +106,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
                 try await Task.sleep(for: Self.pollInterval)
             }
             throw silence
-                ?? .refused("the comparison has not ended in time; repeat it with a longer --timeout")
+                ?? .refused("the comparison timed out; repeat it with a longer --timeout")
         }
     }
 }
@@ -159,7 +158,7 @@ struct ComparisonReport {
             let absence = TerminalText.sanitized(member.text("absence"))
             if !absence.isEmpty { lines.append("  - node \(node) was left out: \(absence)") }
             if member.member("matchesOwnDigest")?.boolValue == false {
-                lines.append("  - the rows of node \(node) are not what it wrote: they were changed from outside")
+                lines.append("  - the rows of node \(node) do not match its digest: they were changed from outside")
             }
         }
         guard group.text("verdict") == "different" else { return lines }

@@ -6,10 +6,14 @@ import JSON
 struct ClusterGroupsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "groups",
-        abstract: "List, add, move and drain the groups that keep process instances.",
+        abstract: "List, add, move and drain the Raft groups that store process instances.",
         discussion: """
-            With more than one group, each is on three nodes, and the cluster spreads them over all its members by \
-            itself, one move at a time. Changes go on when the command that asked for them is interrupted.
+            With more than one group, each has replicas on three nodes. The cluster balances them over its members \
+            automatically, one move at a time. A change continues even if you interrupt the command.
+
+            Examples:
+              thalweg cluster groups list
+              thalweg cluster groups add --total 6
             """,
         subcommands: [List.self, Add.self, Drain.self, Move.self, Balance.self],
         defaultSubcommand: List.self
@@ -17,7 +21,7 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show where each group is and what each node has.",
+            abstract: "Show the replicas of each group and the load of each node.",
             discussion: example("groups list --server http://10.0.0.1:8080")
         )
 
@@ -33,15 +37,15 @@ struct ClusterGroupsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add groups to a running cluster.",
             discussion: """
-                New groups get all definitions, then their share of new instances and of the slots, with the messages \
-                in them; running instances stay where they are. All nodes must run. There is no way back to one \
-                group, and a cluster with several does not support a standby site yet.
+                New groups receive all definitions, then their share of new instances and of the message slots, with \
+                the messages in them. Running instances stay where they are. All nodes must be running. You cannot go \
+                back to one group, and a cluster with several groups does not support a standby site yet.
 
                 \(example("groups add --total 6"))
                 """
         )
 
-        @Option(help: ArgumentHelp("How many groups there are to be in all, at most 1024.", valueName: "number"))
+        @Option(help: ArgumentHelp("The total number of groups, at most 1024.", valueName: "number"))
         var total: Int
         @OptionGroup var waiting: PlacementWaiting
         @OptionGroup var common: CommonOptions
@@ -55,13 +59,13 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Empty a group and retire it, or move all replicas off a node.",
+            abstract: "Drain and retire a group, or move all replicas off a node.",
             discussion: """
-                A group gets no new instances, and its slots move to the others. It is retired when its last instance \
-                has ended, and stays readable. This cannot be undone, and group 1 cannot be drained.
+                A draining group gets no new instances, and its slots move to other groups. It is retired when its \
+                last instance has ended, and stays readable. This cannot be undone, and group 1 cannot be drained.
 
-                With --node: for long maintenance; a restart needs none. The node stays a member, keeps its part in \
-                group 0 and goes on taking requests. It gets no replicas until --undo.
+                Use --node before long maintenance; a restart does not need it. The node stays a member of group 0 and \
+                keeps serving requests, but gets no replicas until --undo.
 
                 \(example("groups drain 3"))
                 """
@@ -70,18 +74,18 @@ struct ClusterGroupsCommand: ParsableCommand {
         @Argument(help: "The group's number.")
         var group: Int?
         @Option(
-            help: ArgumentHelp("A node's id, in place of a group.", valueName: "node"),
+            help: ArgumentHelp("Drain this node instead of a group.", valueName: "node"),
             transform: NodeArgument.argument
         )
         var node: NodeArgument?
-        @Flag(help: "Let the node have replicas again.")
+        @Flag(help: "Allow replicas on the node again.")
         var undo = false
         @OptionGroup var waiting: PlacementWaiting
         @OptionGroup var common: CommonOptions
 
         func validate() throws {
             guard (group == nil) != (node == nil) else {
-                throw ValidationError("Expected either the number of a group or --node.")
+                throw ValidationError("Pass either a group number or --node.")
             }
             guard group == nil || !undo else {
                 throw ValidationError("The draining of a group cannot be undone; add a group instead.")
@@ -105,8 +109,8 @@ struct ClusterGroupsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Move one replica of a group to another node.",
             discussion: """
-                The group is pinned afterwards: it moves only off nodes that are lost or drained, until "thalweg \
-                cluster groups balance". This also works while moves are paused.
+                The group is then pinned: until "thalweg cluster groups balance", it moves only off lost or drained \
+                nodes. This also works while moves are paused.
 
                 \(example("groups move 2 --from 1 --to 4"))
                 """
@@ -114,9 +118,9 @@ struct ClusterGroupsCommand: ParsableCommand {
 
         @Argument(help: "The group's number.")
         var group: Int
-        @Option(help: ArgumentHelp("The node that has it.", valueName: "node"), transform: NodeArgument.argument)
+        @Option(help: ArgumentHelp("The source node.", valueName: "node"), transform: NodeArgument.argument)
         var from: NodeArgument
-        @Option(help: ArgumentHelp("The node that gets it.", valueName: "node"), transform: NodeArgument.argument)
+        @Option(help: ArgumentHelp("The target node.", valueName: "node"), transform: NodeArgument.argument)
         var to: NodeArgument
         @OptionGroup var waiting: PlacementWaiting
         @OptionGroup var common: CommonOptions
@@ -126,21 +130,21 @@ struct ClusterGroupsCommand: ParsableCommand {
             try await waiting.change("move", ["group": .integer(group), "from": old, "to": new], common) { placement in
                 if placement.isMoving(group) { return false }
                 if placement.groups(on: to).contains(group) { return true }
-                throw ClientFailure.refused("the move was given up: node \(to) is absent, drained or nearly full")
+                throw ClientFailure.refused("the move was aborted: node \(to) is down, drained or nearly full")
             }
         }
     }
 
     struct Balance: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Unpin all groups and spread them evenly; change the rules for that.",
+            abstract: "Unpin all groups and rebalance them, or change the placement rules.",
             discussion: example("groups balance --replicas 5 --replace-after 30m")
         )
 
-        @Option(help: ArgumentHelp("Replicas of each group from now on: 3 or 5.", valueName: "number"))
+        @Option(help: ArgumentHelp("The replication factor: 3 or 5.", valueName: "number"))
         var replicas: Int?
         @Option(
-            help: ArgumentHelp("How long a node may be absent until its replicas are replaced.", valueName: "duration"),
+            help: ArgumentHelp("How long a node may be down before its replicas are replaced.", valueName: "duration"),
             transform: DurationArgument.argument
         )
         var replaceAfter: DurationArgument?
@@ -165,13 +169,13 @@ struct ClusterGroupsCommand: ParsableCommand {
 struct ClusterPlanCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
-        abstract: "Show which replicas and slots are moving, which move next, and what is in the way.",
+        abstract: "Show current and planned moves of replicas and slots, and what blocks them.",
         discussion: example("plan --wait 10m")
     )
 
     @Option(
         help: ArgumentHelp(
-            "Wait so long for replicas, slots and leaders; fail if not in place.",
+            "Wait up to this long for all moves to finish, then fail.",
             valueName: "duration"
         ),
         transform: DurationArgument.argument
@@ -189,8 +193,8 @@ struct ClusterPlanCommand: AsyncParsableCommand {
 struct ClusterPauseMovesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause-moves",
-        abstract: "Let no replica or slot begin to move, not even off a node that is lost.",
-        discussion: "A move that has begun goes on to its end.\n\n" + example("pause-moves")
+        abstract: "Pause all moves of replicas and slots, even off lost nodes.",
+        discussion: "Moves in progress are completed.\n\n" + example("pause-moves")
     )
 
     @OptionGroup var common: CommonOptions
@@ -202,7 +206,7 @@ struct ClusterPauseMovesCommand: AsyncParsableCommand {
 struct ClusterResumeMovesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume-moves",
-        abstract: "Let replicas and slots move again.",
+        abstract: "Resume moves of replicas and slots.",
         discussion: example("resume-moves")
     )
 
@@ -218,11 +222,11 @@ private func example(_ arguments: String) -> String {
 /// Whether a command that changes the placement stays until the change is carried out.
 struct PlacementWaiting: ParsableArguments {
     @Option(
-        help: ArgumentHelp("How long to wait until it is carried out.", valueName: "duration"),
+        help: ArgumentHelp("How long to wait for the change to complete.", valueName: "duration"),
         transform: DurationArgument.argument
     )
     var timeout = DurationArgument(milliseconds: 3_600_000)
-    @Flag(name: .customLong("no-wait"), help: "Return as soon as the cluster has taken it on.")
+    @Flag(name: .customLong("no-wait"), help: "Return as soon as the cluster has accepted the change.")
     var isImpatient = false
 
     fileprivate func change(

@@ -62,7 +62,7 @@ extension CommonOptions {
             }
             let start = "thalweg serve --data \(dataFolder)"
             if wish.promotesItself {
-                let text = "node \(node) has joined, and gets its vote once it has caught up. Start it with: \(start)"
+                let text = "node \(node) has joined, and becomes a voter once it has caught up. Start it with: \(start)"
                 return try session.confirm(node, "added", text)
             }
             guard let timeout = wish.promotionTimeout else {
@@ -81,7 +81,7 @@ extension CommonOptions {
         let replicas = instanceGroups(view) > 1 ? " in group 0; it will be given voting replicas of other groups" : ""
         let text = "node \(wish.node) is a learner now\(replicas). Start it with: \(start)"
         guard !wish.isStandby, wish.replaces.isEmpty else { return text }
-        return "\(text), then give it its vote with: thalweg cluster promote \(wish.node) --server \(server)"
+        return "\(text), then promote it with: thalweg cluster promote \(wish.node) --server \(server)"
     }
 
     /// Removes the lost members before the new one joins: a dead voter among more voters only raises the quorum.
@@ -93,11 +93,11 @@ extension CommonOptions {
         let lost = members.filter { wish.replaces.contains($0.node) }
         if let member = lost.first(where: \.isConnected) {
             throw ClientFailure.refused(
-                "Expected node \(member.node) to be lost, but it is connected; check the id, or stop it first"
+                "node \(member.node) is still connected; check the id, or stop it first"
             )
         }
         if wish.promotesItself, let member = lost.first(where: { !$0.hasVote }) {
-            throw ClientFailure.refused("Expected a voter, but node \(member.node) is a learner; add --learner")
+            throw ClientFailure.refused("node \(member.node) is a learner, not a voter; add --learner")
         }
         for node in wish.replaces.compactMap({ NodeArgument(String($0)) }) {
             let isMember = lost.contains { $0.node == node.number }
@@ -122,26 +122,26 @@ extension CommonOptions {
         let clusterID = view.status.text("clusterId")
         guard clusterID == wish.clusterID else {
             throw .refused(
-                "Expected the server \(server) to be of cluster \(wish.clusterID), which the certificate is for, but "
-                    + "it is of cluster \(TerminalText.sanitized(clusterID)); name another server or certificate folder"
+                "the certificate is for cluster \(wish.clusterID), but \(server) belongs to cluster "
+                    + "\(TerminalText.sanitized(clusterID)); use another server or certificate folder"
             )
         }
         guard view.members.contains(where: { $0.hasVote && !$0.address.isEmpty }) else {
             throw .refused(
-                "Expected a cluster at \(server), but that is a single node; run 'thalweg cluster open' there first"
+                "\(server) is a single node, not a cluster; run 'thalweg cluster open' there first"
             )
         }
         guard !wish.isStandby || instanceGroups(view) == 1 else {
             throw .refused(
-                "Expected one group of instances, but the cluster has \(instanceGroups(view)): a standby site is not "
-                    + "supported then. Keep backups at that site, or give it voters"
+                "a standby site requires a single instance group, but the cluster has \(instanceGroups(view)). Keep "
+                    + "backups at that site, or give it voters"
             )
         }
         guard let known = view.members.first(where: { $0.node == Int(wish.node) }) else { return view.members }
         guard known.role == "learner", known.address == wish.address else {
             throw .refused(
-                "Expected a node id that is new to the cluster, but node \(wish.node) is a \(known.role) at "
-                    + "\(known.address) already; make a certificate with another id (an id is never used twice)"
+                "node \(wish.node) is already a \(known.role) at \(known.address); create a certificate with another "
+                    + "id (an id is never used twice)"
             )
         }
         return view.members

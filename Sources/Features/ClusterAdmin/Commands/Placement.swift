@@ -124,7 +124,7 @@ extension Session {
                 guard let timeout, try !isDone(placement) else { return placement }
                 guard ContinuousClock.now < start + timeout.duration else {
                     throw ClientFailure.refused(
-                        "\(placement.progress) (waited \(timeout)); the cluster goes on, see \"thalweg cluster plan\""
+                        "\(placement.progress) (waited \(timeout)); the change continues, see \"thalweg cluster plan\""
                     )
                 }
                 state.withLock { $0 = placement.progress }

@@ -6,7 +6,11 @@ import JSON
 struct QuarantineCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "quarantine",
-        abstract: "List what is quarantined, and have it tried again.",
+        abstract: "List quarantined work, and retry it.",
+        discussion: """
+            Example:
+              thalweg quarantine list
+            """,
         subcommands: [QuarantineListCommand.self, QuarantineLiftCommand.self]
     )
 }
@@ -15,15 +19,15 @@ struct QuarantineCommand: AsyncParsableCommand {
 struct QuarantineListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "List what is not executed any more.",
+        abstract: "List quarantined work.",
         discussion: """
-            Whatever ended the server twice, failed by a fault of the server, or would never end is quarantined. What \
-            belongs to a process instance has an incident, too, and is tried again with "thalweg resolve".
+            Work is quarantined if it crashed the server twice, failed with an internal error, or would never finish. \
+            Work that belongs to a process instance also has an incident; retry it with "thalweg resolve".
 
             Example:
               thalweg quarantine list
 
-            With --json the server's answer is printed as one JSON document.
+            With --json the server's response is printed as one JSON document.
             """
     )
 
@@ -54,10 +58,10 @@ struct QuarantineListCommand: AsyncParsableCommand {
 struct QuarantineLiftCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lift",
-        abstract: "Have something tried again that was quarantined.",
+        abstract: "Lift a quarantine, so that the work is retried.",
         discussion: """
-            Repair the cause first; what ends the server two more times is quarantined again. The start of a process \
-            is lifted by itself when a new version of the process is deployed.
+            Fix the cause first: work that crashes the server two more times is quarantined again. The quarantine on \
+            starting a process is lifted automatically when a new version of the process is deployed.
 
             Examples:
               thalweg quarantine lift command:-3750763034362895579
@@ -77,7 +81,7 @@ struct QuarantineLiftCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (0...4_095).contains(self.group) else {
-            throw ValidationError("Expected a group from 0 to 4095, but got \(self.group)")
+            throw ValidationError("--group must be between 0 and 4095.")
         }
     }
 
@@ -87,7 +91,7 @@ struct QuarantineLiftCommand: AsyncParsableCommand {
             var fields = JSONFields()
             fields["subject"] = .string(self.subject)
             fields["result"] = .string("lifted")
-            try session.show(fields.value) { [TerminalText.sanitized("\(self.subject) is tried again")] }
+            try session.show(fields.value) { [TerminalText.sanitized("\(self.subject) will be retried")] }
         }
     }
 }

@@ -33,7 +33,7 @@ extension Session {
                 guard let deadline else { throw ClientFailure.refused(obstacle) }
                 guard ContinuousClock.now < deadline else {
                     let duration = DurationArgument(milliseconds: Int64(timeout?.wholeMilliseconds ?? 0))
-                    throw ClientFailure.refused("\(obstacle) (waited \(duration)); repeat the command to wait on")
+                    throw ClientFailure.refused("\(obstacle) (waited \(duration)); repeat the command to keep waiting")
                 }
                 state.withLock { $0 = obstacle }
                 try await Task.sleep(for: Self.pollInterval)
@@ -52,7 +52,7 @@ extension Session {
         }
         guard let member = members.first(where: { $0.node == node.number }) else {
             throw ClientFailure.refused(
-                "node \(node) is no member; add it first, with \"thalweg cluster join\" on that node"
+                "node \(node) is not a member; add it first, with \"thalweg cluster join\" on that node"
             )
         }
         if member.role == "voter" { return nil }
@@ -60,7 +60,7 @@ extension Session {
             return "node \(node) is not connected; is it running, and can \(member.address) be reached?"
         }
         if let lag = member.largestLag, lag > Self.lagLimit {
-            return "node \(node) is \(TerminalText.grouped(lag)) decisions behind"
+            return "node \(node) is \(TerminalText.grouped(lag)) log entries behind"
         }
         let request = APIRequest.promoteMember(node)
         let response = try await connection.exchange(request)

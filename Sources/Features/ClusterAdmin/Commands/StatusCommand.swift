@@ -6,18 +6,18 @@ import JSON
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show whether the cluster is well, its nodes, and how much is going on.",
+        abstract: "Show the cluster's health, its nodes and its workload.",
         discussion: """
-            HEALTHY: all is well. DEGRADED: requests are served, but a node or replica is missing. UNHEALTHY: requests \
-            fail, at least for a part of the instances.
+            HEALTHY: no problems. DEGRADED: requests are served, but a node or replica is missing. UNHEALTHY: requests \
+            fail, at least for some instances.
 
-            The exit code is 1 when the cluster is unhealthy or the server cannot be reached, and with --strict also \
-            when it is degraded.
+            The exit code is 1 if the cluster is unhealthy or the server is unreachable, and with --strict also if it \
+            is degraded.
 
             Example:
               thalweg status || notify-operator
 
-            With --json one JSON document is printed, with the members url, verdict, findings, counts and topology.
+            With --json one JSON document is printed, with the fields url, verdict, findings, counts and topology.
             """
     )
 

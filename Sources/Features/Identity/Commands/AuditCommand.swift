@@ -6,20 +6,31 @@ import JSON
 struct AuditCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "audit",
-        abstract: "Show who did what, and check that the record is whole.",
+        abstract: "List the audit log, and verify its integrity.",
+        discussion: """
+            Examples:
+              thalweg audit list --actor ada
+              thalweg audit verify
+            """,
         subcommands: [List.self, Verify.self]
     )
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List changes and refused requests, newest first.")
+        static let configuration = CommandConfiguration(
+            abstract: "List changes and denied requests, newest first.",
+            discussion: """
+                Example:
+                  thalweg audit list --actor ada --failed
+                """
+        )
 
-        @Option(help: ArgumentHelp("Only what this user or client did.", valueName: "id"))
+        @Option(help: ArgumentHelp("Filter by user or client.", valueName: "id"))
         var actor: String?
 
-        @Option(help: ArgumentHelp("Only what concerns this key or id.", valueName: "key"))
+        @Option(help: ArgumentHelp("Filter by the key or id of an entity.", valueName: "key"))
         var entity: String?
 
-        @Flag(help: "Only requests that failed or were refused.")
+        @Flag(help: "Only failed or denied requests.")
         var failed = false
 
         @OptionGroup var list: ListOptions
@@ -57,14 +68,18 @@ struct AuditCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Check that no entry was changed or removed.",
             discussion: """
-                Each entry has the hash of the one before it. Whoever can write to the data folders could compute all \
-                of them anew, or cut off the newest. So keep the printed hashes somewhere else, and give them to a \
-                later run with --anchor. Exits with 1 if something is wrong.
+                Each entry contains the hash of the previous one. Anyone who can write to the data folders could \
+                recompute all hashes, or remove the newest entries. To detect that, store the printed hashes elsewhere \
+                and pass them to a later run with --anchor. The exit code is 1 if verification fails.
+
+                Examples:
+                  thalweg audit verify
+                  thalweg audit verify --anchor "$(cat last-hash)"
                 """
         )
 
         @Option(
-            help: ArgumentHelp("A hash from an earlier run, which must still be there; repeatable.", valueName: "hash")
+            help: ArgumentHelp("A hash from an earlier run that must still exist; repeatable.", valueName: "hash")
         )
         var anchor: [String] = []
 

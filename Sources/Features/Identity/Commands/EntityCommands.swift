@@ -23,7 +23,12 @@ struct RolesCommand: AsyncParsableCommand, EntityFamily {
     static let (noun, collection, idName) = ("role", "roles", "roleId")
     static let configuration = CommandConfiguration(
         commandName: "roles",
-        abstract: "List, create and delete roles, and say who has them.",
+        abstract: "List, create and delete roles, and manage their members.",
+        discussion: """
+            Examples:
+              thalweg roles list
+              thalweg roles add operator --user ada
+            """,
         subcommands: Members.commands(of: Self.self)
     )
 }
@@ -33,7 +38,12 @@ struct GroupsCommand: AsyncParsableCommand, EntityFamily {
     static let (noun, collection, idName) = ("group", "groups", "groupId")
     static let configuration = CommandConfiguration(
         commandName: "groups",
-        abstract: "List, create and delete groups of users, and say who is in them.",
+        abstract: "List, create and delete user groups, and manage their members.",
+        discussion: """
+            Examples:
+              thalweg groups create sales
+              thalweg groups add sales --user ada
+            """,
         subcommands: Members.commands(of: Self.self)
     )
 }
@@ -44,16 +54,27 @@ struct TenantsCommand: AsyncParsableCommand, EntityFamily {
     static let configuration = CommandConfiguration(
         commandName: "tenants",
         abstract: "List, create and delete tenants, and set their members and quotas.",
+        discussion: """
+            Examples:
+              thalweg tenants create shop
+              thalweg tenants add shop --group sales
+            """,
         subcommands: Members.commands(of: Self.self) + [Quota.self]
     )
 
     struct Quota: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show or set how much a tenant may ask and keep.")
+        static let configuration = CommandConfiguration(
+            abstract: "Show or set a tenant's quotas.",
+            discussion: """
+                Example:
+                  thalweg tenants quota shop --running-instances 10000
+                """
+        )
 
         @Argument(help: "The tenant's id.")
         var id: String
 
-        @Option(help: ArgumentHelp("What each node takes from them together; 0 for no limit.", valueName: "number"))
+        @Option(help: ArgumentHelp("The request rate limit on each node; 0 for no limit.", valueName: "number"))
         var requestsPerSecond: Int?
 
         @Option(help: ArgumentHelp("Instances that may run at once; 0 for no limit.", valueName: "number"))
@@ -114,7 +135,11 @@ struct MappingRulesCommand: AsyncParsableCommand, EntityFamily {
     )
     static let configuration = CommandConfiguration(
         commandName: "mapping-rules",
-        abstract: "Match tokens of an identity provider by a claim, to give them roles.",
+        abstract: "Manage mapping rules, which grant roles by the claims of OIDC tokens.",
+        discussion: """
+            Example:
+              thalweg mapping-rules create on-call --claim groups --value sre
+            """,
         subcommands: [EntityList<Self>.self, Create.self, EntityDelete<Self>.self]
     )
 
@@ -134,7 +159,7 @@ struct MappingRulesCommand: AsyncParsableCommand, EntityFamily {
         @Option(help: "The claim's name, or a path like realm_access.roles.")
         var claim: String
 
-        @Option(help: "What the claim has to be, or to contain.")
+        @Option(help: "The value that the claim must equal or contain.")
         var value: String
 
         @OptionGroup var common: CommonOptions
@@ -148,7 +173,16 @@ struct MappingRulesCommand: AsyncParsableCommand, EntityFamily {
 }
 
 struct EntityList<Family: EntityFamily>: AsyncParsableCommand {
-    static var configuration: CommandConfiguration { .init(commandName: "list", abstract: "List the \(Family.noun)s.") }
+    static var configuration: CommandConfiguration {
+        .init(
+            commandName: "list",
+            abstract: "List the \(Family.noun)s.",
+            discussion: """
+                Example:
+                  thalweg \(Family.collection) list
+                """
+        )
+    }
 
     @OptionGroup var list: ListOptions
     @OptionGroup var common: CommonOptions
@@ -165,16 +199,23 @@ struct EntityList<Family: EntityFamily>: AsyncParsableCommand {
 
 struct EntityCreate<Family: EntityFamily>: AsyncParsableCommand {
     static var configuration: CommandConfiguration {
-        .init(commandName: "create", abstract: "Create a \(Family.noun).")
+        .init(
+            commandName: "create",
+            abstract: "Create a \(Family.noun).",
+            discussion: """
+                Example:
+                  thalweg \(Family.collection) create sales --name Sales
+                """
+        )
     }
 
     @Argument(help: "The new id.")
     var id: String
 
-    @Option(help: "Its name for people. Default: the id.")
+    @Option(help: "The display name. Default: the id.")
     var name: String?
 
-    @Option(name: .customLong("description"), help: ArgumentHelp("What it is for.", valueName: "text"))
+    @Option(name: .customLong("description"), help: ArgumentHelp("A description.", valueName: "text"))
     var details: String?
 
     @OptionGroup var common: CommonOptions
@@ -191,10 +232,17 @@ struct EntityCreate<Family: EntityFamily>: AsyncParsableCommand {
 
 struct EntityDelete<Family: EntityFamily>: AsyncParsableCommand {
     static var configuration: CommandConfiguration {
-        .init(commandName: "delete", abstract: "Delete a \(Family.noun), and all rights that come with it.")
+        .init(
+            commandName: "delete",
+            abstract: "Delete a \(Family.noun), and the permissions that it has.",
+            discussion: """
+                Example:
+                  thalweg \(Family.collection) delete sales
+                """
+        )
     }
 
-    @Argument(help: "What to delete.")
+    @Argument(help: "The id to delete.")
     var id: String
 
     @OptionGroup var common: CommonOptions
@@ -220,7 +268,7 @@ struct Members: ParsableArguments {
     @Option(help: ArgumentHelp("A client of the identity provider.", valueName: "id"))
     var client: [String] = []
 
-    @Option(help: ArgumentHelp("Whoever this mapping rule matches.", valueName: "id"))
+    @Option(help: ArgumentHelp("Everyone that this mapping rule matches.", valueName: "id"))
     var mappingRule: [String] = []
 
     @Option(help: ArgumentHelp("Everybody in this group.", valueName: "id"))
@@ -235,7 +283,7 @@ struct Members: ParsableArguments {
 
     func validate() throws {
         guard self.all.isEmpty else { return }
-        throw ValidationError("Expected at least one of --user, --client, --mapping-rule, --group and --role")
+        throw ValidationError("No member was given. Pass --user, --client, --mapping-rule, --group or --role.")
     }
 
     fileprivate static func commands<Family: EntityFamily>(of: Family.Type) -> [any ParsableCommand.Type] {
@@ -257,10 +305,17 @@ struct Members: ParsableArguments {
 
 private struct MemberAdd<Family: EntityFamily>: AsyncParsableCommand {
     static var configuration: CommandConfiguration {
-        .init(commandName: "add", abstract: "Add members to a \(Family.noun).")
+        .init(
+            commandName: "add",
+            abstract: "Add members to a \(Family.noun).",
+            discussion: """
+                Example:
+                  thalweg \(Family.collection) add sales --user ada
+                """
+        )
     }
 
-    @Argument(help: "What they become members of.")
+    @Argument(help: "The id of the role, group or tenant.")
     var id: String
 
     @OptionGroup var members: Members
@@ -273,10 +328,17 @@ private struct MemberAdd<Family: EntityFamily>: AsyncParsableCommand {
 
 private struct MemberRemove<Family: EntityFamily>: AsyncParsableCommand {
     static var configuration: CommandConfiguration {
-        .init(commandName: "remove", abstract: "Remove members from a \(Family.noun).")
+        .init(
+            commandName: "remove",
+            abstract: "Remove members from a \(Family.noun).",
+            discussion: """
+                Example:
+                  thalweg \(Family.collection) remove sales --user ada
+                """
+        )
     }
 
-    @Argument(help: "What they are members of.")
+    @Argument(help: "The id of the role, group or tenant.")
     var id: String
 
     @OptionGroup var members: Members
@@ -289,10 +351,17 @@ private struct MemberRemove<Family: EntityFamily>: AsyncParsableCommand {
 
 private struct MemberList<Family: EntityFamily>: AsyncParsableCommand {
     static var configuration: CommandConfiguration {
-        .init(commandName: "members", abstract: "List the direct members of a \(Family.noun).")
+        .init(
+            commandName: "members",
+            abstract: "List the direct members of a \(Family.noun).",
+            discussion: """
+                Example:
+                  thalweg \(Family.collection) members sales
+                """
+        )
     }
 
-    @Argument(help: "Whose members to list.")
+    @Argument(help: "The id of the role, group or tenant.")
     var id: String
 
     @OptionGroup var watch: WatchOption

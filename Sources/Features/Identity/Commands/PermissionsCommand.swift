@@ -6,12 +6,22 @@ import JSON
 struct PermissionsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "permissions",
-        abstract: "List, grant and revoke permissions beyond those of the ready roles.",
+        abstract: "List, grant and revoke permissions beyond those of the built-in roles.",
+        discussion: """
+            Example:
+              thalweg permissions grant --group sales PROCESS_DEFINITION order READ_PROCESS_INSTANCE
+            """,
         subcommands: [List.self, Grant.self, Revoke.self]
     )
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List who has which permissions.")
+        static let configuration = CommandConfiguration(
+            abstract: "List who has which permissions.",
+            discussion: """
+                Example:
+                  thalweg permissions list --owner sales
+                """
+        )
 
         @Option(help: ArgumentHelp("Only those given to this user, client, group or role.", valueName: "id"))
         var owner: String?
@@ -78,7 +88,13 @@ struct PermissionsCommand: AsyncParsableCommand {
     }
 
     struct Revoke: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Take granted permissions back, on all nodes.")
+        static let configuration = CommandConfiguration(
+            abstract: "Revoke granted permissions, on all nodes.",
+            discussion: """
+                Example:
+                  thalweg permissions revoke 4503599627370512
+                """
+        )
 
         @Argument(help: "The key that \"thalweg permissions list\" shows.")
         var key: String

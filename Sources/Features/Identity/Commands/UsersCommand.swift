@@ -7,6 +7,10 @@ struct AdminCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "admin",
         abstract: "Create the first administrator.",
+        discussion: """
+            Example:
+              thalweg admin init ada
+            """,
         subcommands: [Init.self]
     )
 
@@ -14,8 +18,8 @@ struct AdminCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create the first administrator; this works once.",
             discussion: """
-                \(PasswordPrompt.explanation) A server that others can reach writes the file setup-token into its data \
-                folder, and wants to be shown its content.
+                \(PasswordPrompt.explanation) A server that listens on a public address requires the setup token, \
+                which it writes to the file setup-token in its data folder.
 
                 Example:
                   thalweg admin init ada --setup-token-file /var/lib/thalweg/setup-token
@@ -26,7 +30,7 @@ struct AdminCommand: AsyncParsableCommand {
         var username: String
 
         @Option(
-            help: ArgumentHelp("The setup token of the node that is asked.", valueName: "file"),
+            help: ArgumentHelp("The setup token file of the node that you connect to.", valueName: "file"),
             completion: .file()
         )
         var setupTokenFile: String?
@@ -50,7 +54,7 @@ struct AdminCommand: AsyncParsableCommand {
 struct WhoAmICommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "whoami",
-        abstract: "Show who the server takes you for, with your roles, groups and tenants.",
+        abstract: "Show the authenticated user, with roles, groups and tenants.",
         discussion: """
             Example:
               THALWEG_TOKEN=$(cat token) thalweg whoami
@@ -78,6 +82,10 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
     static let configuration = CommandConfiguration(
         commandName: "users",
         abstract: "List, create and delete users, and set their passwords.",
+        discussion: """
+            Example:
+              thalweg users create grace --role developer
+            """,
         subcommands: [EntityList<Self>.self, Create.self, Password.self, EntityDelete<Self>.self]
     )
 
@@ -109,7 +117,7 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
         @Option(help: ArgumentHelp("Put the user into this group; repeatable.", valueName: "id"))
         var group: [String] = []
 
-        @Flag(help: "For a program: it logs in with a token only.")
+        @Flag(help: "Create a service account, which logs in with tokens only.")
         var noPassword = false
 
         @OptionGroup var common: CommonOptions
@@ -138,7 +146,12 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
     struct Password: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Set a user's password, and end the user's sessions.",
-            discussion: "\(PasswordPrompt.explanation) API tokens stay valid; \"thalweg tokens revoke\" ends them."
+            discussion: """
+                \(PasswordPrompt.explanation) API tokens stay valid; revoke them with "thalweg tokens revoke".
+
+                Example:
+                  thalweg users password grace
+                """
         )
 
         @Argument(help: "The user name.")
@@ -169,11 +182,21 @@ struct TokensCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tokens",
         abstract: "List, create and revoke API tokens.",
+        discussion: """
+            Example:
+              thalweg tokens create --user billing --expires 90d
+            """,
         subcommands: [List.self, Create.self, Revoke.self]
     )
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the tokens and browser sessions you may see.")
+        static let configuration = CommandConfiguration(
+            abstract: "List the tokens and browser sessions you may see.",
+            discussion: """
+                Example:
+                  thalweg tokens list
+                """
+        )
 
         @OptionGroup var list: ListOptions
         @OptionGroup var common: CommonOptions
@@ -193,17 +216,17 @@ struct TokensCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create a token and print it. It cannot be shown again.",
             discussion: """
-                A token has the rights of its user. For a token of your own, log in with your password.
+                A token has the permissions of its user. To create one for yourself, log in with your password.
 
                 Example:
                   thalweg tokens create --user billing --name 'worker on host 3' --expires 90d
                 """
         )
 
-        @Option(help: ArgumentHelp("Whose token it is. Default: yours.", valueName: "name"))
+        @Option(help: ArgumentHelp("The token's user. Default: you.", valueName: "name"))
         var user: String?
 
-        @Option(help: "What it is for.")
+        @Option(help: "A description.")
         var name: String?
 
         @Option(
@@ -226,7 +249,13 @@ struct TokensCommand: AsyncParsableCommand {
     }
 
     struct Revoke: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Revoke a token or end a session, on all nodes.")
+        static let configuration = CommandConfiguration(
+            abstract: "Revoke a token or end a session, on all nodes.",
+            discussion: """
+                Example:
+                  thalweg tokens revoke 3f9c2a71d04b8e65
+                """
+        )
 
         @Argument(help: "Its id, as \"thalweg tokens list\" shows it.")
         var id: String

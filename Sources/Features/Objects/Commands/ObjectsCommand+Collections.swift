@@ -21,7 +21,13 @@ extension ObjectsCommand {
     }
 
     struct Collections: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List collections.")
+        static let configuration = CommandConfiguration(
+            abstract: "List collections.",
+            discussion: """
+                Example:
+                  thalweg objects collections
+                """
+        )
 
         @OptionGroup var list: ListOptions
         @OptionGroup var common: CommonOptions
@@ -47,12 +53,18 @@ extension ObjectsCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the objects of a collection.")
+        static let configuration = CommandConfiguration(
+            abstract: "List the objects of a collection.",
+            discussion: """
+                Example:
+                  thalweg objects list invoices/2027-
+                """
+        )
 
-        @Argument(help: "COLLECTION, or COLLECTION/PREFIX for those whose names begin so.")
+        @Argument(help: "COLLECTION, or COLLECTION/PREFIX to filter by name prefix.")
         var collection: String
 
-        @Flag(name: .customLong("versions"), help: "Older versions, too.")
+        @Flag(name: .customLong("versions"), help: "Include older versions.")
         var showsVersions = false
 
         @OptionGroup var list: ListOptions
@@ -89,7 +101,11 @@ extension ObjectsCommand {
 
     struct Query: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Find JSON objects by the fields that their collection has indexes for."
+            abstract: "Find JSON objects by the indexed fields of their collection.",
+            discussion: """
+                Example:
+                  thalweg objects query orders --filter '{"total": {"$gt": 100}}' --sort total
+                """
         )
 
         @Argument(help: "The collection.")
@@ -101,7 +117,7 @@ extension ObjectsCommand {
         @Option(help: ArgumentHelp("Order by this field.", valueName: "path"))
         var sort: String?
 
-        @Flag(name: .customLong("descending"), help: "The greatest first.")
+        @Flag(name: .customLong("descending"), help: "Sort in descending order.")
         var isDescending = false
 
         @OptionGroup var list: ListOptions
@@ -135,16 +151,22 @@ extension ObjectsCommand {
 
     struct Configure: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Create a collection, or replace all of its settings."
+            abstract: "Create a collection, or replace all of its settings.",
+            discussion: """
+                Example:
+                  thalweg objects configure orders --index customer.id --keep-versions 5
+                """
         )
 
         @Argument(help: "The collection.")
         var collection: String
 
-        @Option(help: ArgumentHelp("A field that queries may use, like customer.id; up to 8 times.", valueName: "path"))
+        @Option(help: ArgumentHelp("A field to index for queries, like customer.id; up to 8.", valueName: "path"))
         var index: [String] = []
 
-        @Option(help: ArgumentHelp("Versions of each object, the latest included: 1 to 100.", valueName: "count"))
+        @Option(
+            help: ArgumentHelp("Versions to keep of each object, including the latest: 1 to 100.", valueName: "count")
+        )
         var keepVersions = 10
 
         @Option(

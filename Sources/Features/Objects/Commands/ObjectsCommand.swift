@@ -9,7 +9,7 @@ struct ObjectsCommand: AsyncParsableCommand {
         commandName: "objects",
         abstract: "Store, fetch and query files and JSON objects.",
         discussion: """
-            An object is named COLLECTION/NAME. A collection is made by the first object in it.
+            An object is named COLLECTION/NAME. Storing the first object creates its collection.
 
             Examples:
               thalweg objects put invoices/2027-001.pdf invoice.pdf
@@ -46,7 +46,13 @@ struct ObjectsCommand: AsyncParsableCommand {
     }
 
     struct Put: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Store a file as a new version of an object.")
+        static let configuration = CommandConfiguration(
+            abstract: "Store a file as a new version of an object.",
+            discussion: """
+                Example:
+                  thalweg objects put invoices/2027-001.pdf invoice.pdf
+                """
+        )
 
         @Argument(help: "COLLECTION/NAME.")
         var object: String
@@ -54,10 +60,10 @@ struct ObjectsCommand: AsyncParsableCommand {
         @Argument(help: "Up to 5 GiB; - is standard input.", completion: .file())
         var file: String
 
-        @Option(help: "The content type. Default: by the ending of the file, or else of the name.")
+        @Option(help: "The content type. Default: from the extension of the file, or else of the name.")
         var type: String?
 
-        @Option(help: ArgumentHelp("A JSON object that is kept beside the content.", valueName: "json"))
+        @Option(help: ArgumentHelp("A JSON object to store with the content.", valueName: "json"))
         var metadata: String?
 
         @Option(
@@ -69,7 +75,7 @@ struct ObjectsCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("Only if this is the ETag of its latest version.", valueName: "etag"))
         var ifMatch: String?
 
-        @Flag(name: .customLong("new"), help: "Only if there is no such object yet.")
+        @Flag(name: .customLong("new"), help: "Fail if the object already exists.")
         var isNew = false
 
         @OptionGroup var common: CommonOptions
@@ -106,7 +112,11 @@ struct ObjectsCommand: AsyncParsableCommand {
 
     struct Get: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Write the content of an object to standard output or a file."
+            abstract: "Write the content of an object to standard output or a file.",
+            discussion: """
+                Example:
+                  thalweg objects get invoices/2027-001.pdf --output copy.pdf
+                """
         )
 
         @Argument(help: "COLLECTION/NAME.")
@@ -114,7 +124,10 @@ struct ObjectsCommand: AsyncParsableCommand {
 
         @Option(
             name: [.short, .long],
-            help: ArgumentHelp("It appears only when it is whole.", valueName: "file"),
+            help: ArgumentHelp(
+                "The file to write. It is created only once the download is complete.",
+                valueName: "file"
+            ),
             completion: .file()
         )
         var output: String?
@@ -177,7 +190,13 @@ struct ObjectsCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show what is known of an object. With --json, 'document' is its reference for variables."
+            abstract: "Show the metadata of an object.",
+            discussion: """
+                With --json, the field "document" is the reference to use in variables.
+
+                Example:
+                  thalweg objects show invoices/2027-001.pdf
+                """
         )
 
         @Argument(help: "COLLECTION/NAME.")
@@ -206,7 +225,11 @@ struct ObjectsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Delete an object with all its versions, or a collection that is empty."
+            abstract: "Delete an object with all its versions, or an empty collection.",
+            discussion: """
+                Example:
+                  thalweg objects delete invoices/2027-001.pdf
+                """
         )
 
         @Argument(help: "COLLECTION/NAME, or COLLECTION.")

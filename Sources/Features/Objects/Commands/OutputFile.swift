@@ -19,7 +19,7 @@ enum OutputFile {
         var facts = stat()
         guard stat(path, &facts) == 0 else {
             guard lstat(path, &facts) != 0 else {
-                throw ClientFailure.usage("Expected a file behind the link \(path), but there is none; name the file")
+                throw ClientFailure.usage("\(path) is a broken symbolic link; give the path of a file instead")
             }
             return try await Self.replace(path, like: nil, with: writer)
         }

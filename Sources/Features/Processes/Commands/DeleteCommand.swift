@@ -7,9 +7,9 @@ struct DeleteCommand: AsyncParsableCommand {
         commandName: "delete",
         abstract: "Delete deployed versions of processes.",
         discussion: """
-            Nothing begins by a deleted version any more. If it was the latest, the version before is the latest \
-            again, with its start events and timers. A version with running instances is refused: cancel or migrate \
-            them first.
+            A deleted version starts no more instances. If it was the latest, the previous version becomes the latest \
+            again, with its start events and timers. A version with running instances cannot be deleted: cancel or \
+            migrate them first.
 
             Example:
               thalweg delete 2251799813685249

@@ -15,7 +15,7 @@ package struct DeployCommand: AsyncParsableCommand {
               thalweg deploy order.bpmn
               thalweg deploy order.bpmn invoice.rpa letter.txt
 
-            With --json the server's answer is printed as one JSON document.
+            With --json the server's response is printed as one JSON document.
             """
     )
 
@@ -58,7 +58,7 @@ package struct DeployCommand: AsyncParsableCommand {
         for path in paths {
             let name = path.split(separator: "/").last.map { String($0) } ?? path
             guard !files.contains(where: { $0.name == name }) else {
-                throw .usage("Expected files of different names, but got \(name) twice")
+                throw .usage("two files are named \(name); rename one, or deploy them separately")
             }
             files.append(MultipartForm.File(name: name, content: try read(path)))
         }

@@ -6,19 +6,19 @@ import JSON
 struct InstanceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "instance",
-        abstract: "Show one process instance with all that happens in it.",
+        abstract: "Show the details of one process instance.",
         discussion: """
-            Shows state, element instances (indented by scope), the way taken, what is waited for, variables, \
-            incidents, jobs and user tasks. An exclamation mark behind a state means an open incident. With --watch it \
-            is shown again whenever something has changed, until the instance ends.
+            Shows its state, element instances (indented by scope), the path taken, what it is waiting for, variables, \
+            incidents, jobs and user tasks. An exclamation mark after a state means an open incident. With --watch, \
+            the output is refreshed on every change until the instance ends.
 
             Examples:
               thalweg instance 2251799813685252
               thalweg instance 2251799813685252 --watch
 
-            With --json one JSON document is printed, with the members processInstance, elementInstances, variables, \
+            With --json one JSON document is printed, with the fields processInstance, elementInstances, variables, \
             incidents, jobs, userTasks, messageSubscriptions, signalSubscriptions, timers, conditionSubscriptions and \
-            calledInstances, each as the server describes it; with --watch one a line.
+            calledInstances, each as the server returns it; with --watch one per line.
             """
     )
 
@@ -28,17 +28,17 @@ struct InstanceCommand: AsyncParsableCommand {
     @Argument(help: "Key of the process instance.", transform: KeyArgument.argument)
     var key: KeyArgument
 
-    @Option(help: "Show this many of each kind, and as many more that are still open.")
+    @Option(help: "Show this many items of each kind, and up to as many more that are still open.")
     var limit: Int = 200
 
-    @Flag(name: .customLong("watch"), help: "Show it again when something has changed, until it ends.")
+    @Flag(name: .customLong("watch"), help: "Refresh on every change, until the instance ends.")
     var isWatching = false
 
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
         guard self.limit >= 1, self.limit <= SearchRequest.pageLimit else {
-            throw ValidationError("Expected a limit of 1 to \(SearchRequest.pageLimit), but got \(self.limit)")
+            throw ValidationError("--limit must be between 1 and \(SearchRequest.pageLimit).")
         }
     }
 

@@ -12,14 +12,14 @@ package struct LintCommand: ParsableCommand {
         commandName: "lint",
         abstract: "Check process models and bundles without a server.",
         discussion: """
-            Finds what a deployment would refuse: each finding is one line with file, line, element and reason. What \
-            belongs to no element has a dash in its place. The exit code is 1 if there is any finding.
+            Reports what a deployment would reject. Each finding is one line with file, line, element (a dash if there \
+            is none) and reason. The exit code is 1 if there are findings.
 
             Examples:
               thalweg lint order.bpmn
               thalweg lint models/*.bpmn --json | jq -r .rule
 
-            With --json each finding is one line of JSON with the members file, line, column, elementId, rule, message \
+            With --json each finding is one line of JSON with the fields file, line, column, elementId, rule, message \
             and advice.
             """
     )
@@ -27,7 +27,7 @@ package struct LintCommand: ParsableCommand {
     @Argument(help: ArgumentHelp("Models (.bpmn) and bundles (.bundle.yaml).", valueName: "file"), completion: .file())
     var files: [String]
 
-    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     var isJSON = false
 
     package init() {}

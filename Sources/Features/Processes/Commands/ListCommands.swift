@@ -8,7 +8,7 @@ struct InstancesCommand: AsyncParsableCommand {
         commandName: "instances",
         abstract: "List process instances, newest first.",
         discussion: """
-            An exclamation mark behind the state means that the instance has an open incident.
+            An exclamation mark after the state means that the instance has an open incident.
 
             Examples:
               thalweg instances --process order --state active
@@ -16,11 +16,11 @@ struct InstancesCommand: AsyncParsableCommand {
               thalweg instances --variable orderId=31 --variable customer=Ada
               thalweg instances --all --json | jq -r .processInstanceKey
 
-            With --json each instance is one line of JSON, as the server describes it.
+            With --json each instance is one line of JSON, as the server returns it.
             """
     )
 
-    @Option(name: .customLong("process"), help: ArgumentHelp("Only of this BPMN process id.", valueName: "id"))
+    @Option(name: .customLong("process"), help: ArgumentHelp("Filter by BPMN process id.", valueName: "id"))
     var processID: String?
 
     @Option(help: "Only in this state: active, completed, terminated or suspended.")
@@ -32,7 +32,7 @@ struct InstancesCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("variable"),
         help: ArgumentHelp(
-            "Only those with this variable; the value is JSON, or else a text. May be repeated.",
+            "Filter by variable; repeatable. The value is JSON, or else a string.",
             valueName: "name=value"
         ),
         transform: VariableCondition.init(argument:)
@@ -41,14 +41,17 @@ struct InstancesCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Only those started since then: 2h for two hours ago, or 2026-03-01T12:00:00Z.",
+            "Only instances started since this time: 2h (ago), or 2026-03-01T12:00:00Z.",
             valueName: "time"
         ),
         transform: TimeArgument.argument
     )
     var since: String?
 
-    @Option(help: ArgumentHelp("Only those started before then.", valueName: "time"), transform: TimeArgument.argument)
+    @Option(
+        help: ArgumentHelp("Only instances started before this time.", valueName: "time"),
+        transform: TimeArgument.argument
+    )
     var until: String?
 
     @OptionGroup var list: ListOptions
@@ -74,19 +77,19 @@ struct InstancesCommand: AsyncParsableCommand {
 struct IncidentsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "incidents",
-        abstract: "List incidents: what waits for an operator.",
+        abstract: "List incidents: failures that need an operator.",
         discussion: """
-            Shows the open ones unless --state says otherwise (active, pending, resolved, migrated, or all).
+            Shows open incidents by default. Use --state for others: active, pending, resolved, migrated or all.
 
             Examples:
               thalweg incidents
               thalweg incidents --process order --state resolved
 
-            With --json each incident is one line of JSON, as the server describes it.
+            With --json each incident is one line of JSON, as the server returns it.
             """
     )
 
-    @Option(name: .customLong("process"), help: ArgumentHelp("Only of this BPMN process id.", valueName: "id"))
+    @Option(name: .customLong("process"), help: ArgumentHelp("Filter by BPMN process id.", valueName: "id"))
     var processID: String?
 
     @Option(help: "Only in this state, or \"all\".")
@@ -116,14 +119,14 @@ struct JobsCommand: AsyncParsableCommand {
               thalweg jobs --type charge-card --state created
               thalweg jobs --state failed --all
 
-            With --json each job is one line of JSON, as the server describes it.
+            With --json each job is one line of JSON, as the server returns it.
             """
     )
 
-    @Option(help: "Only of this job type.")
+    @Option(help: "Filter by job type.")
     var type: String?
 
-    @Option(help: "Only in this state.")
+    @Option(help: "Filter by state.")
     var state: String?
 
     @OptionGroup var list: ListOptions

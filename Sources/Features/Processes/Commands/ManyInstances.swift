@@ -10,7 +10,7 @@ struct ManyInstancesOptions: ParsableArguments {
     @Option(help: "All instances in this state: active or suspended.")
     var state: String?
 
-    @Flag(name: .customLong("yes"), help: "Do not ask before all these instances are changed.")
+    @Flag(name: .customLong("yes"), help: "Do not ask for confirmation.")
     var isConfirmed = false
 
     /// Whether instances are named in this way.
@@ -22,16 +22,16 @@ struct ManyInstancesOptions: ParsableArguments {
         guard keys.isEmpty == self.isUsed else {
             throw ValidationError(
                 keys.isEmpty
-                    ? "Expected keys, or --process or --state for many instances"
-                    : "Expected either keys or --process and --state, but got both"
+                    ? "No keys were given. Pass keys, or select instances with --process or --state."
+                    : "Keys cannot be combined with --process or --state."
             )
         }
         if let state, !["active", "suspended"].contains(state.lowercased()) {
-            throw ValidationError("Expected the state active or suspended, but got '\(state)'")
+            throw ValidationError("--state must be active or suspended.")
         }
         if needsActive, self.state?.lowercased() == "suspended" {
             throw ValidationError(
-                "Expected the state active, but got suspended: resume these instances first, with \"thalweg resume\""
+                "This does not work on suspended instances. Resume them first with \"thalweg resume\"."
             )
         }
     }
@@ -95,17 +95,19 @@ extension Session {
     private func confirm(_ forecast: JSONValue, _ change: ManyInstancesChange) throws(ClientFailure) {
         let expected = BatchText.confirmation(forecast)
         for line in BatchText.forecast(forecast, change) { Console.note(line) }
-        guard let typed = Console.answer(to: "Type \(expected) to go on: ") else {
-            throw .usage("Expected somebody to confirm this at a terminal; use --yes where nobody can")
+        guard let typed = Console.answer(to: "Type \(expected) to continue: ") else {
+            throw .usage("this needs confirmation, but there is no terminal; use --yes to skip the prompt")
         }
         guard typed == expected else {
-            throw .usage("Expected \(expected), but got '\(typed)'; nothing was changed")
+            throw .usage("you typed '\(typed)' instead of \(expected); nothing was changed")
         }
     }
 
     /// Shows how far a batch operation is until it has ended.
     private func follow(_ key: String, _ change: ManyInstancesChange) async throws {
-        if !self.isJSON { Console.note("batch operation \(key) has begun; it goes on without this command") }
+        if !self.isJSON {
+            Console.note("batch operation \(key) has started; it continues if you interrupt this command")
+        }
         let request = APIRequest(method: .get, path: "/batch-operations/\(key)", subject: "batch operation \(key)")
         var state = try await self.connection.send(request)
         while state.text("endDate").isEmpty {

@@ -6,12 +6,12 @@ import JSON
 struct MigrateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migrate",
-        abstract: "Have running process instances go on with another definition.",
+        abstract: "Migrate running process instances to another process definition.",
         discussion: """
-            Every active element needs a --map: its id, if the new model has the same, or both ids. Events that are \
-            mapped keep their subscriptions and what is left of their timers; those that are not begin anew. Of each \
-            instance everything is migrated, or nothing. With --process or --state all matching active instances are \
-            migrated, after you confirm their number. --dry-run says what would happen and changes nothing.
+            Every active element needs a --map: its id if that is unchanged in the new model, or else both ids. Mapped \
+            events keep their subscriptions and the remaining time of their timers; unmapped events start afresh. Each \
+            instance is migrated completely or not at all. With --process or --state, all matching active instances \
+            are migrated after you confirm their number. --dry-run previews the result and changes nothing.
 
             Examples:
               thalweg migrate 2251799813685252 --to 2251799813685270 --map charge-card
@@ -25,19 +25,19 @@ struct MigrateCommand: AsyncParsableCommand {
 
     @OptionGroup var many: ManyInstancesOptions
 
-    @Flag(name: .customLong("dry-run"), help: "Only say what would happen.")
+    @Flag(name: .customLong("dry-run"), help: "Preview the result without changing anything.")
     var isDryRun = false
 
     @Option(
         name: .customLong("to"),
-        help: ArgumentHelp("Key of the process definition to go on with.", valueName: "key"),
+        help: ArgumentHelp("Key of the target process definition.", valueName: "key"),
         transform: KeyArgument.argument
     )
     var definition: KeyArgument
 
     @Option(
         name: .customLong("map"),
-        help: ArgumentHelp("An element or a sequence flow, and what it becomes.", valueName: "from[:to]"),
+        help: ArgumentHelp("Map an element or sequence flow to its target; repeatable.", valueName: "from[:to]"),
         transform: ElementMapping.argument
     )
     var mappings: [ElementMapping]

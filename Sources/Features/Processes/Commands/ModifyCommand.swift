@@ -6,12 +6,11 @@ import JSON
 struct ModifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "modify",
-        abstract: "Change where a running process instance goes on.",
+        abstract: "Activate, move or terminate elements of a running process instance.",
         discussion: """
-            Activates, moves and terminates elements in one step: all of it is done, or nothing. Elements are named by \
-            their ids in the model; what is active can also be named by its key ("thalweg instance" shows both). \
-            Variables are set in the process instance before anything is activated. --dry-run says what would happen \
-            and changes nothing.
+            All changes are applied atomically. Name elements by their ids in the model, or active element instances \
+            by their keys ("thalweg instance" shows both). Variables are set in the process instance before anything \
+            is activated. --dry-run previews the result and changes nothing.
 
             Examples:
               thalweg modify 2251799813685252 --move charge-card:ship
@@ -28,29 +27,29 @@ struct ModifyCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "End what is active at one element, or under one key, and go on at another.",
+            "Terminate an element (by id or instance key), and activate another.",
             valueName: "from:to"
         ),
         transform: ElementMove.argument
     )
     var move: [ElementMove] = []
 
-    @Option(help: ArgumentHelp("End what is active at an element, or under a key.", valueName: "element"))
+    @Option(help: ArgumentHelp("Terminate an element, by id or instance key.", valueName: "element"))
     var terminate: [String] = []
 
     @OptionGroup var variables: VariablesOption
 
-    @Flag(name: .customLong("dry-run"), help: "Only say what would happen.")
+    @Flag(name: .customLong("dry-run"), help: "Preview the result without changing anything.")
     var isDryRun = false
 
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
         guard !self.activate.isEmpty || !self.move.isEmpty || !self.terminate.isEmpty else {
-            throw ValidationError("Expected at least one of --activate, --move and --terminate")
+            throw ValidationError("Nothing to modify. Pass --activate, --move or --terminate.")
         }
         guard self.variables.source == nil || !self.activate.isEmpty || !self.move.isEmpty else {
-            throw ValidationError("Expected --activate or --move together with --variables")
+            throw ValidationError("--variables requires --activate or --move.")
         }
     }
 

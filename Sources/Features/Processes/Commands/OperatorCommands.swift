@@ -25,14 +25,14 @@ struct CancelCommand: AsyncParsableCommand {
 
     @OptionGroup var many: ManyInstancesOptions
 
-    @Flag(name: .customLong("dry-run"), help: "With --process or --state: only say how many it would be.")
+    @Flag(name: .customLong("dry-run"), help: "With --process or --state: only count the matches.")
     var isDryRun = false
 
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
         try self.many.check(self.keys)
-        if self.isDryRun, !self.many.isUsed { throw ValidationError("Expected --process or --state with --dry-run") }
+        if self.isDryRun, !self.many.isUsed { throw ValidationError("--dry-run requires --process or --state.") }
     }
 
     func run() async throws {
@@ -53,12 +53,12 @@ struct CancelCommand: AsyncParsableCommand {
 struct ResolveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resolve",
-        abstract: "Resolve incidents, so that their instances go on.",
+        abstract: "Resolve incidents, so that their instances continue.",
         discussion: """
-            Repair the cause first: deploy what was missing, or set a variable with "thalweg variables set". A job \
-            without retries needs new ones: --retries gives them to the incident's job before the incident is \
-            resolved. With --process or --state all open incidents of the matching active instances are resolved, \
-            after you confirm their number; jobs without retries get one then.
+            Fix the cause first: deploy what was missing, or set a variable with "thalweg variables set". If the \
+            incident's job has no retries left, set new ones with --retries. With --process or --state, all open \
+            incidents of the matching active instances are resolved after you confirm their number; jobs without \
+            retries then get one.
 
             Examples:
               thalweg resolve 2251799813685290
@@ -74,20 +74,20 @@ struct ResolveCommand: AsyncParsableCommand {
 
     @OptionGroup var many: ManyInstancesOptions
 
-    @Flag(name: .customLong("dry-run"), help: "With --process or --state: only say how many it would be.")
+    @Flag(name: .customLong("dry-run"), help: "With --process or --state: only count the matches.")
     var isDryRun = false
 
-    @Option(help: "First give the incident's job this many retries.")
+    @Option(help: "Set the retries of the incident's job first.")
     var retries: Int?
 
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
         try self.many.check(self.keys, needsActive: true)
-        if self.isDryRun, !self.many.isUsed { throw ValidationError("Expected --process or --state with --dry-run") }
+        if self.isDryRun, !self.many.isUsed { throw ValidationError("--dry-run requires --process or --state.") }
         guard let retries else { return }
         guard (1...1_000_000).contains(retries) else {
-            throw ValidationError("Expected 1 to 1000000 retries, but got \(retries)")
+            throw ValidationError("--retries must be between 1 and 1000000.")
         }
         if self.many.isUsed {
             throw ValidationError("--retries can only be used with incident keys, not with --process or --state")
@@ -133,34 +133,37 @@ struct PublishCommand: AsyncParsableCommand {
         commandName: "publish",
         abstract: "Publish a message to waiting or future process instances.",
         discussion: """
-            Without --ttl the message is dropped when nobody waits for it now.
+            Without --ttl, the message is discarded if no subscription matches it now.
 
             Examples:
               thalweg publish payment-received --correlation-key order-31
               thalweg publish payment-received --correlation-key order-31 --ttl 1h --variables '{"amount": 120}'
 
-            With --json the server's answer is printed as one JSON document.
+            With --json the server's response is printed as one JSON document.
             """
     )
 
     @Argument(help: "Name of the message.")
     var name: String
 
-    @Option(name: .customLong("correlation-key"), help: ArgumentHelp("What instances wait for.", valueName: "key"))
+    @Option(
+        name: .customLong("correlation-key"),
+        help: ArgumentHelp("The correlation key of the message.", valueName: "key")
+    )
     var correlationKey: String = ""
 
     @OptionGroup var variables: VariablesOption
 
     @Option(
         name: .customLong("ttl"),
-        help: ArgumentHelp("How long the message waits for a receiver.", valueName: "duration"),
+        help: ArgumentHelp("How long the message is buffered.", valueName: "duration"),
         transform: DurationArgument.argument
     )
     var timeToLive = DurationArgument(milliseconds: 0)
 
     @Option(
         name: .customLong("message-id"),
-        help: ArgumentHelp("Refuse a second message of this id while the first one waits.", valueName: "id")
+        help: ArgumentHelp("Reject duplicates with this id while the message is buffered.", valueName: "id")
     )
     var messageID: String?
 
@@ -187,6 +190,10 @@ struct VariablesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "variables",
         abstract: "Change the variables of a running instance.",
+        discussion: """
+            Example:
+              thalweg variables set 2251799813685252 '{"amount": 95}'
+            """,
         subcommands: [VariablesSetCommand.self]
     )
 }
@@ -197,8 +204,8 @@ struct VariablesSetCommand: AsyncParsableCommand {
         commandName: "set",
         abstract: "Set variables in a scope.",
         discussion: """
-            A process instance is its own outermost scope, so its key works as well. Each variable is changed in the \
-            nearest scope that has it, from the given one outward; with --local exactly in the given scope.
+            Takes the key of an element instance or a process instance. Each variable is updated in the nearest \
+            enclosing scope that has it. With --local, it is set in the given scope.
 
             Examples:
               thalweg variables set 2251799813685252 '{"amount": 95}'

@@ -7,6 +7,11 @@ struct ProcessesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "processes",
         abstract: "List deployed processes, show one with its versions, or delete versions.",
+        discussion: """
+            Examples:
+              thalweg processes
+              thalweg processes show order
+            """,
         subcommands: [ProcessesListCommand.self, ProcessesShowCommand.self, ProcessesDeleteCommand.self],
         defaultSubcommand: ProcessesListCommand.self
     )
@@ -21,7 +26,7 @@ struct ProcessesListCommand: AsyncParsableCommand {
             Example:
               thalweg processes
 
-            With --json each process is one line of JSON, as the server describes it.
+            With --json each process is one line of JSON, as the server returns it.
             """
     )
 
@@ -41,12 +46,12 @@ struct ProcessesListCommand: AsyncParsableCommand {
 struct ProcessesShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
-        abstract: "Show the versions of a process, the newest first, and how many instances run with each.",
+        abstract: "Show the versions of a process, newest first, with their active instances.",
         discussion: """
             Example:
               thalweg processes show order
 
-            With --json each version is one line of JSON, as the server describes it, with activeInstances.
+            With --json each version is one line of JSON, as the server returns it, with activeInstances.
             """
     )
 
@@ -61,7 +66,7 @@ struct ProcessesShowCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (1...1_000).contains(self.limit) else {
-            throw ValidationError("Expected a limit of 1 to 1000, but got \(self.limit)")
+            throw ValidationError("--limit must be between 1 and 1000.")
         }
     }
 

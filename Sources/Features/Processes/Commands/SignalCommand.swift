@@ -6,17 +6,18 @@ import JSON
 struct SignalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "signal",
-        abstract: "Broadcast a signal to all who wait for it.",
+        abstract: "Broadcast a signal.",
         discussion: """
-            Every process instance that waits for the signal now goes on, and every process that it starts is started. \
-            Nobody who begins to wait later gets it; that nobody waits is no error.
+            Every process instance that is waiting for the signal continues, and every process with a matching start \
+            event is started. Signals are not buffered for later subscribers. A signal without subscribers is not an \
+            error.
 
             Examples:
               thalweg signal harvest-begins
               thalweg signal harvest-begins --variables '{"field": "north"}'
               thalweg signal harvest-begins --waiting
 
-            With --json the server's answer is printed as one JSON document; with --waiting each subscription is one \
+            With --json the server's response is printed as one JSON document; with --waiting each subscription is one \
             line of JSON.
             """
     )
@@ -26,7 +27,7 @@ struct SignalCommand: AsyncParsableCommand {
 
     @OptionGroup var variables: VariablesOption
 
-    @Flag(name: .customLong("waiting"), help: "Broadcast nothing; list who waits for the signal.")
+    @Flag(name: .customLong("waiting"), help: "List the signal's subscriptions instead of broadcasting it.")
     var listsWaiting = false
 
     @OptionGroup var list: ListOptions
@@ -34,7 +35,7 @@ struct SignalCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard self.listsWaiting || !self.list.watch.isOn else {
-            throw ValidationError("Expected --waiting with --watch")
+            throw ValidationError("--watch requires --waiting.")
         }
     }
 
@@ -71,7 +72,7 @@ struct SignalCommand: AsyncParsableCommand {
 
 extension ListFormat {
     fileprivate static let signalSubscriptions = ListFormat(
-        emptyText: "nobody waits for this signal",
+        emptyText: "no subscriptions for this signal",
         columns: [.key("KEY").dropped(1), .text("PROCESS"), .text("ELEMENT"), .key("INSTANCE")],
         cells: { item in
             [

@@ -8,12 +8,11 @@ struct StartCommand: AsyncParsableCommand {
         commandName: "start",
         abstract: "Start instances of a process.",
         discussion: """
-            Prints the key of each new instance. With --await the command waits until the instance has ended \
-            and prints \
-            its variables; if the time is over first, the instance goes on and the exit code is 4.
+            Prints the key of each new instance. With --await, waits until the instance has ended and prints its \
+            variables. If --timeout expires first, the instance keeps running and the exit code is 4.
 
-            With --idempotency-key a repetition of the same command starts nothing new but shows the first answer; \
-            with --count the keys are KEY-1, KEY-2 and so on.
+            With --idempotency-key, repeating the command starts nothing and prints the first response again. With \
+            --count, the idempotency keys are KEY-1, KEY-2 and so on.
 
             Examples:
               thalweg start order --variables '{"orderId": 31}'
@@ -21,7 +20,7 @@ struct StartCommand: AsyncParsableCommand {
               generate-order | thalweg start order --variables - --idempotency-key order-31
               thalweg start load-test --count 1000
 
-            With --json the server's answers are printed, one a line.
+            With --json the server's responses are printed, one per line.
             """
     )
 
@@ -47,7 +46,7 @@ struct StartCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("idempotency-key"),
-        help: ArgumentHelp("Start only once under this key, however often it is repeated.", valueName: "key")
+        help: ArgumentHelp("Start at most once for this key, even if repeated.", valueName: "key")
     )
     var idempotencyKey: String?
 
@@ -58,15 +57,15 @@ struct StartCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard self.count >= 1, self.count <= 10_000_000 else {
-            throw ValidationError("Expected a count of 1 to 10000000, but got \(self.count)")
+            throw ValidationError("--count must be between 1 and 10000000.")
         }
         if let version, version < 1 {
-            throw ValidationError("Expected a version of 1 or more, but got \(version)")
+            throw ValidationError("--version must be at least 1.")
         }
         if let key = self.idempotencyKey {
             let isPrintable = !key.isEmpty && key.utf8.count <= 200 && key.utf8.allSatisfy { $0 > 32 && $0 < 127 }
             guard isPrintable else {
-                throw ValidationError("Expected an idempotency key of 1 to 200 printable ASCII characters")
+                throw ValidationError("--idempotency-key must be 1 to 200 printable ASCII characters, without spaces.")
             }
         }
     }

@@ -5,10 +5,10 @@ import CommandLineClient
 struct SuspendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "suspend",
-        abstract: "Have process instances stand still until they are resumed.",
+        abstract: "Suspend process instances until they are resumed.",
         discussion: """
-            Nothing in them is activated, and workers get none of their jobs. Timers that became due and buffered \
-            messages take effect on resumption, in the order in which they came.
+            No element is activated in a suspended instance, and workers get none of its jobs. Timers that became due \
+            and buffered messages take effect in their original order when it is resumed.
 
             Examples:
               thalweg suspend 2251799813685252 2251799813685260
@@ -42,7 +42,7 @@ struct SuspendCommand: AsyncParsableCommand {
 struct ResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume",
-        abstract: "Let suspended process instances go on.",
+        abstract: "Resume suspended process instances.",
         discussion: """
             Example:
               thalweg resume 2251799813685252

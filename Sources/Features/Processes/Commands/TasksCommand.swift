@@ -7,6 +7,11 @@ struct TasksCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tasks",
         abstract: "List, assign and complete user tasks.",
+        discussion: """
+            Examples:
+              thalweg tasks --assignee ada
+              thalweg tasks complete 2251799813685301
+            """,
         subcommands: [
             TasksListCommand.self, TasksClaimCommand.self, TasksAssignCommand.self, TasksUnassignCommand.self,
             TasksCompleteCommand.self,
@@ -21,13 +26,13 @@ struct TasksListCommand: AsyncParsableCommand {
         commandName: "list",
         abstract: "List user tasks, newest first.",
         discussion: """
-            Shows the open ones (state created) unless --state says otherwise (completed, canceled, ..., or all).
+            Shows open tasks (state created) by default. Use --state for others: completed, canceled, ..., or all.
 
             Examples:
               thalweg tasks
               thalweg tasks --assignee ada --state all
 
-            With --json each user task is one line of JSON, as the server describes it.
+            With --json each user task is one line of JSON, as the server returns it.
             """
     )
 
@@ -53,9 +58,9 @@ struct TasksListCommand: AsyncParsableCommand {
 struct TasksAssignCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "assign",
-        abstract: "Give a user task to a user.",
+        abstract: "Assign a user task to a user.",
         discussion: """
-            Takes the task from its present assignee unless --keep is given.
+            Replaces the current assignee, unless --keep is given.
 
             Example:
               thalweg tasks assign 2251799813685301 --user ada
@@ -65,10 +70,10 @@ struct TasksAssignCommand: AsyncParsableCommand {
     @Argument(help: "Key of the user task.", transform: KeyArgument.argument)
     var key: KeyArgument
 
-    @Option(help: "The user who gets it.")
+    @Option(help: "The new assignee.")
     var user: String
 
-    @Flag(name: .customLong("keep"), help: "Refuse when somebody else has it already.")
+    @Flag(name: .customLong("keep"), help: "Fail if the task is already assigned.")
     var isKept = false
 
     @OptionGroup var common: CommonOptions
@@ -87,7 +92,11 @@ struct TasksAssignCommand: AsyncParsableCommand {
 struct TasksClaimCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "claim",
-        abstract: "Take a user task that nobody has. Needs a login."
+        abstract: "Claim an unassigned user task. Requires a login.",
+        discussion: """
+            Example:
+              thalweg tasks claim 2251799813685301
+            """
     )
 
     @Argument(help: "Key of the user task.", transform: KeyArgument.argument)
@@ -99,7 +108,7 @@ struct TasksClaimCommand: AsyncParsableCommand {
         try await self.common.perform { session in
             guard session.connection.credentials != .none else {
                 throw ClientFailure.usage(
-                    "Expected a login; without one use: thalweg tasks assign KEY --user NAME --keep"
+                    "claiming a task requires a login; without one, use: thalweg tasks assign KEY --user NAME --keep"
                 )
             }
             let user = try await session.connection.send(.ownAccount).text("username")
@@ -113,7 +122,11 @@ struct TasksClaimCommand: AsyncParsableCommand {
 struct TasksUnassignCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "unassign",
-        abstract: "Take a user task from its assignee, so that others can claim it."
+        abstract: "Unassign a user task, so that others can claim it.",
+        discussion: """
+            Example:
+              thalweg tasks unassign 2251799813685301
+            """
     )
 
     @Argument(help: "Key of the user task.", transform: KeyArgument.argument)

@@ -6,35 +6,34 @@ import JSON
 struct WorkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "work",
-        abstract: "Work on jobs by running a command for each.",
+        abstract: "Run a job worker that executes a command for each job.",
         discussion: """
-            Waits for jobs of TYPE and runs the command through /bin/sh -c for each one.
+            Polls for jobs of TYPE and runs the command through /bin/sh -c for each one.
 
-            The command gets the job's variables as a JSON object on standard input, and in its environment \
+            The command gets the job's variables as a JSON object on standard input, and these environment variables: \
             THALWEG_JOB_KEY, THALWEG_JOB_TYPE, THALWEG_RETRIES, THALWEG_PROCESS_INSTANCE_KEY, THALWEG_PROCESS_ID, \
             THALWEG_ELEMENT_ID and THALWEG_JOB_HEADERS (the task's headers as a JSON object).
 
-            Its exit code decides what becomes of the job:
+            Its exit code decides the job's outcome:
               0       completed
               100     BPMN error
               others  failed
 
             Completed: standard output must be empty or a JSON object of result variables.
 
-            BPMN error: the first line of standard output is the error code, behind it may follow a JSON object of \
-            variables, and standard error is the message.
+            BPMN error: the first line of standard output is the error code, optionally followed by a JSON object of \
+            variables. Standard error is the message.
 
-            Failed: the job is offered again after --backoff with one retry less; without retries left, an incident \
-            waits for an operator. The last lines of standard error are the message. The same goes for a command that \
-            is not found (127), cannot be run (126), is killed by a signal, prints something else than a JSON object, \
-            or runs longer than --timeout.
+            Failed: the job is retried after --backoff. When no retries are left, an incident is raised. The last \
+            lines of standard error are the message. A job also fails if the command is not found (127), cannot be run \
+            (126), is killed by a signal, prints anything but a JSON object, or runs longer than --timeout.
 
-            When the time is over, SIGTERM and three seconds later SIGKILL go to the command's process group. A job \
-            may be worked on twice (for example when this machine loses power), so commands should be repeatable.
+            On a timeout, the command's process group gets SIGTERM, and SIGKILL three seconds later. A job may run \
+            twice (for example if this machine loses power), so commands should be idempotent.
 
-            SIGINT or SIGTERM stops the worker gracefully: it takes no more jobs and waits for the running ones. A \
-            second one kills them; their jobs are offered again when their time is over. When the server is away, the \
-            worker waits for it to come back; with --once it gives up after a few seconds.
+            SIGINT or SIGTERM shuts the worker down gracefully: it activates no more jobs and waits for the running \
+            ones. A second signal kills them; their jobs become available again when they time out. If the server is \
+            unreachable, the worker keeps retrying; with --once it gives up after a few seconds.
 
             Examples:
               thalweg work charge-card --exec ./charge-card.sh
@@ -42,8 +41,9 @@ struct WorkCommand: AsyncParsableCommand {
               thalweg work resize --exec ./resize --parallel 8 --timeout 10m --backoff 30s
               thalweg work import --exec ./import --once
 
-            With --json each ended job is one line of JSON with the members jobKey, outcome (completed, failed, \
-            bpmnError), isReported, milliseconds, and where they apply retries, errorMessage, errorCode and reportError.
+            With --json each finished job is one line of JSON with the fields jobKey, outcome (completed, failed, \
+            bpmnError), isReported, milliseconds, and where they apply retries, errorMessage, errorCode and \
+            reportError.
             """
     )
 
@@ -53,7 +53,7 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(name: .customLong("exec"), help: ArgumentHelp("The command to run for each job.", valueName: "command"))
     var command: String
 
-    @Option(help: "How many jobs to work on at the same time.")
+    @Option(help: "How many jobs to run concurrently.")
     var parallel: Int = 4
 
     @Option(
@@ -63,15 +63,15 @@ struct WorkCommand: AsyncParsableCommand {
     var timeout = DurationArgument(milliseconds: 300_000)
 
     @Option(
-        help: ArgumentHelp("Wait before a failed job is offered again.", valueName: "duration"),
+        help: ArgumentHelp("Delay before a failed job is retried.", valueName: "duration"),
         transform: DurationArgument.argument
     )
     var backoff = DurationArgument(milliseconds: 0)
 
-    @Option(name: .customLong("max-jobs"), help: "End after this many jobs.")
+    @Option(name: .customLong("max-jobs"), help: "Exit after this many jobs.")
     var jobLimit: Int?
 
-    @Flag(name: .customLong("once"), help: "Work on what is there, then end.")
+    @Flag(name: .customLong("once"), help: "Process the available jobs, then exit.")
     var isOnce = false
 
     @Option(
@@ -80,7 +80,7 @@ struct WorkCommand: AsyncParsableCommand {
     )
     var outputLimitBytes: Int = 1 << 20
 
-    @Option(name: .customLong("fetch"), help: ArgumentHelp("Only get this variable (repeatable).", valueName: "name"))
+    @Option(name: .customLong("fetch"), help: ArgumentHelp("Fetch only this variable; repeatable.", valueName: "name"))
     var fetchedVariables: [String] = []
 
     @Option(name: .customLong("worker"), help: "Name of this worker. Default: thalweg-HOST-PID.")
@@ -88,7 +88,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Flag(
         name: .customLong("lease"),
-        help: "Take jobs with a lease, so that a report that comes too late is refused."
+        help: "Activate jobs with a lease, so that late results are rejected."
     )
     var isLeased = false
 
@@ -96,26 +96,26 @@ struct WorkCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard self.parallel >= 1, self.parallel <= 256 else {
-            throw ValidationError("Expected 1 to 256 parallel jobs, but got \(self.parallel)")
+            throw ValidationError("--parallel must be between 1 and 256.")
         }
         guard self.timeout.milliseconds >= 100 else {
-            throw ValidationError("Expected a timeout of 100ms or more, but got \(self.timeout)")
+            throw ValidationError("--timeout must be at least 100ms.")
         }
-        guard (self.jobLimit ?? 1) >= 1 else { throw ValidationError("Expected a --max-jobs of 1 or more") }
+        guard (self.jobLimit ?? 1) >= 1 else { throw ValidationError("--max-jobs must be at least 1.") }
         guard self.outputLimitBytes >= 0, self.outputLimitBytes <= 64 << 20 else {
-            throw ValidationError("Expected an output limit of 0 to \(64 << 20), but got \(self.outputLimitBytes)")
+            throw ValidationError("--output-limit must be between 0 and \(64 << 20).")
         }
         guard !self.command.isEmpty, !self.command.utf8.contains(0) else {
-            throw ValidationError("Expected a command in --exec")
+            throw ValidationError("--exec must not be empty.")
         }
-        guard !self.type.isEmpty else { throw ValidationError("Expected a job type") }
+        guard !self.type.isEmpty else { throw ValidationError("The job type must not be empty.") }
     }
 
     func run() async throws {
         try await self.common.perform { session in
             let interrupts = Interrupts.stream()
             if !session.isJSON {
-                Console.note("working on \(self.type) at \(session.connection.address.base); end with Ctrl-C")
+                Console.note("working on \(self.type) at \(session.connection.address.base); stop with Ctrl-C")
             }
             let (tally, failure) = try await self.worker(for: session).run(interrupts: interrupts)
             if !session.isJSON { Console.note(tally.summary) }

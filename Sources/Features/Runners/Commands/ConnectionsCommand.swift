@@ -9,8 +9,14 @@ import ProcessKit
 struct ConnectionsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "connections",
-        abstract: "Keep the addresses and secrets that built-in jobs use.",
-        discussion: "A job names a connection and gets it while it runs. Nobody is shown a secret again.",
+        abstract: "Manage connections: the addresses and secrets that built-in jobs use.",
+        discussion: """
+            A job refers to a connection by name, and receives it while it runs. Stored secrets are never displayed.
+
+            Examples:
+              thalweg connections set shop --setting url=https://shop.example.com/api
+              thalweg connections test shop
+            """,
         subcommands: [List.self, Set.self, Test.self, Delete.self],
         defaultSubcommand: List.self
     )
@@ -31,7 +37,13 @@ struct ConnectionsCommand: AsyncParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List connections, and the jobs that have used them.")
+        static let configuration = CommandConfiguration(
+            abstract: "List connections, and the jobs that have used them.",
+            discussion: """
+                Example:
+                  thalweg connections list
+                """
+        )
 
         @OptionGroup var list: ListOptions
         @OptionGroup var common: CommonOptions
@@ -69,7 +81,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Create a connection, or replace all of it.",
+            abstract: "Create or replace a connection.",
             discussion: """
                 \(BuiltInJobs.connectionTypes.map { "Type \($0.name) has \($0.summary)" }.joined(separator: "\n"))
 
@@ -80,28 +92,28 @@ struct ConnectionsCommand: AsyncParsableCommand {
                 """
         )
 
-        @Argument(help: "The name by which jobs know it.")
+        @Argument(help: "The name that jobs refer to.")
         var name: String
 
         @Option(help: "One of the types above.")
         var type = "http"
 
-        @Option(help: ArgumentHelp("What is no secret; repeatable.", valueName: "name=value"))
+        @Option(help: ArgumentHelp("A setting that is not secret; repeatable.", valueName: "name=value"))
         var setting: [String] = []
 
         @Option(
             help: ArgumentHelp(
-                "A secret that is asked for, or read as a line of standard input; repeatable.",
+                "A secret to prompt for, or to read as a line of standard input; repeatable.",
                 valueName: "name"
             )
         )
         var secret: [String] = []
 
-        @Option(help: ArgumentHelp("A secret that is all of a file; repeatable.", valueName: "name=file"))
+        @Option(help: ArgumentHelp("A secret to read from a file; repeatable.", valueName: "name=file"))
         var secretFile: [String] = []
 
         @Option(
-            help: ArgumentHelp("A process that may use it; repeatable. Default: all of the tenant.", valueName: "id")
+            help: ArgumentHelp("A process that may use it; repeatable. Default: all in the tenant.", valueName: "id")
         )
         var process: [String] = []
 
@@ -112,7 +124,9 @@ struct ConnectionsCommand: AsyncParsableCommand {
                 throw ValidationError("Expected NAME=VALUE with --setting, and NAME=FILE with --secret-file")
             }
             guard !self.secret.contains(where: { $0.contains("=") }) else {
-                throw ValidationError("Expected only a name with --secret: every user of a machine can see arguments")
+                throw ValidationError(
+                    "--secret takes only a name, because other users can see command lines. The value is prompted for."
+                )
             }
         }
 
@@ -142,7 +156,11 @@ struct ConnectionsCommand: AsyncParsableCommand {
 
     struct Test: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Have the node decrypt a connection, log in, and get its url or its testPath."
+            abstract: "Test a connection from the node: log in, and request its url or testPath.",
+            discussion: """
+                Example:
+                  thalweg connections test shop
+                """
         )
 
         @Argument(help: "The connection's name.")
@@ -166,7 +184,13 @@ struct ConnectionsCommand: AsyncParsableCommand {
     }
 
     struct Delete: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Remove a connection; jobs that name it will fail.")
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a connection. Jobs that use it will fail.",
+            discussion: """
+                Example:
+                  thalweg connections delete shop
+                """
+        )
 
         @Argument(help: "The connection's name.")
         var name: String

@@ -8,9 +8,9 @@ struct LogsCommand: AsyncParsableCommand {
         commandName: "logs",
         abstract: "Show, follow or search the logs of built-in jobs.",
         discussion: """
-            Any node has them. Of a long log the first MiB and the last lines are shown, unless you say --whole. \
-            --grep searches all of it. A line "== ..." says which \
-            job and attempt the lines below it are from; what the runner itself says begins with "--".
+            Logs are available from any node. For a long log, the first MiB and the last lines are shown, unless you \
+            pass --whole. --grep searches the whole log. A line starting with "==" names the job and attempt of the \
+            lines below it. The runner's own messages start with "--".
 
             Examples:
               thalweg logs 2251799813685260
@@ -25,7 +25,7 @@ struct LogsCommand: AsyncParsableCommand {
     private static let pageLimit = 100
 
     @Argument(
-        help: "Key of a job, or of a process instance with all that it called.",
+        help: "Key of a job, or of a process instance (including its child instances).",
         transform: KeyArgument.argument
     )
     var key: KeyArgument?
@@ -36,10 +36,10 @@ struct LogsCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Only jobs of this element.", valueName: "id"))
     var element: String?
 
-    @Option(help: ArgumentHelp("Only lines that have this text.", valueName: "text"))
+    @Option(help: ArgumentHelp("Only lines that contain this text.", valueName: "text"))
     var grep: String?
 
-    @Flag(name: .shortAndLong, help: "Go on until the job or the instance has ended.")
+    @Flag(name: .shortAndLong, help: "Follow the log until the job or instance has ended.")
     var follow = false
 
     @Flag(help: "Show long logs in full.")
@@ -48,10 +48,12 @@ struct LogsCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
-        guard !self.whole || !self.follow else { throw ValidationError("Expected --whole or --follow, but got both") }
-        guard self.key != nil || !self.follow else { throw ValidationError("Expected a key with --follow") }
+        guard !self.whole || !self.follow else { throw ValidationError("--whole cannot be combined with --follow.") }
+        guard self.key != nil || !self.follow else {
+            throw ValidationError("--follow requires the key of a job or an instance.")
+        }
         guard self.key != nil || self.process != nil || self.grep != nil else {
-            throw ValidationError("Expected the key of a job or an instance, --process or --grep")
+            throw ValidationError("Pass the key of a job or an instance, --process or --grep.")
         }
     }
 
@@ -128,9 +130,9 @@ struct LogsCommand: AsyncParsableCommand {
 struct LocksCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "locks",
-        abstract: "List who holds the locks and semaphores of built-in jobs.",
+        abstract: "List the locks and semaphores that built-in jobs hold.",
         discussion: """
-            To free a lock, cancel the instance that holds it: the next job that asks for it gets it.
+            To release a lock, cancel the instance that holds it. The next job that requests the lock then acquires it.
 
             Example:
               thalweg locks

@@ -30,7 +30,9 @@ struct WholeLogs {
     mutating func find(key: String?, process: String?, element: String?) async throws {
         let answer = try await self.session.connection.send(Self.request(key.map { "?key=\($0)" } ?? ""))
         for node in answer.member("silentNodes")?.arrayValue ?? [] {
-            Console.note("node \(node.compactText) does not answer: of long logs that it has, the middle is missing")
+            Console.note(
+                "node \(node.compactText) is not responding, so the middle of long logs that it stores is missing"
+            )
         }
         let wanted = ["processDefinitionId": process, "elementId": element, "tenantId": self.session.connection.tenant]
         let fitting = (answer.member("items")?.arrayValue ?? []).filter { part in

@@ -6,8 +6,13 @@ import JSON
 struct CalendarsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "calendars",
-        abstract: "List, import and delete the calendars that schedules follow.",
-        discussion: "To create one from a YAML file, use \"thalweg schedules apply\".",
+        abstract: "List, import and delete the calendars that schedules use.",
+        discussion: """
+            To create one from a YAML file, use "thalweg schedules apply".
+
+            Example:
+              thalweg calendars import plant closures.ics
+            """,
         subcommands: [List.self, Show.self, Import.self, Delete.self],
         defaultSubcommand: List.self
     )
@@ -56,7 +61,7 @@ struct CalendarsCommand: AsyncParsableCommand {
         @Argument(help: "The .ics file.", completion: .file())
         var file: String
 
-        @Option(help: ArgumentHelp("The working days of a week, with commas between them.", valueName: "days"))
+        @Option(help: ArgumentHelp("The working days of a week, comma-separated.", valueName: "days"))
         var workdays = "MON,TUE,WED,THU,FRI"
 
         @OptionGroup var common: CommonOptions
@@ -76,7 +81,7 @@ struct CalendarsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Delete a calendar that no schedule follows.",
+            abstract: "Delete a calendar that no schedule uses.",
             discussion: "Example:\n  thalweg calendars delete plant"
         )
 

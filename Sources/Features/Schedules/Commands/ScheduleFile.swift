@@ -27,7 +27,12 @@ struct ScheduleFile {
         }
         guard !sections.isEmpty, sections.keys.allSatisfy(["calendars", "schedules"].contains),
             sections.members.allSatisfy({ $0.value.isObject })
-        else { throw .usage("Expected 'schedules' or 'calendars' in \(path), each with definitions under their names") }
+        else {
+            throw .usage(
+                "\(path) is not a schedule file: it must have only 'schedules' and 'calendars', each mapping names to "
+                    + "definitions"
+            )
+        }
         self.calendars = sections["calendars"]?.objectValue ?? JSONObject()
         self.schedules = sections["schedules"]?.objectValue ?? JSONObject()
     }

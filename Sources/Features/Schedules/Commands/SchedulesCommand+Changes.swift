@@ -8,7 +8,7 @@ extension SchedulesCommand {
         static let configuration = CommandConfiguration(
             abstract: "Start a run now, and print the key of its instance.",
             discussion: """
-                This works while the schedule is paused, too.
+                This also works while the schedule is paused.
 
                 Example:
                   thalweg schedules run report --variables '{"draft": true}'
@@ -18,7 +18,7 @@ extension SchedulesCommand {
         @Argument(help: "The schedule's name.")
         var name: String
 
-        @Flag(help: "Start it although earlier runs have not ended.")
+        @Flag(help: "Start even if earlier runs are still in progress.")
         var ignoreOverlap = false
 
         @OptionGroup var variables: VariablesOption
@@ -38,10 +38,10 @@ extension SchedulesCommand {
 
     struct Backfill: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Run the instants of a past span of time, in their order.",
+            abstract: "Run the occurrences of a past time range, in order.",
             discussion: """
-                Instants that have a run waiting, running or completed are left out. Both ends belong to the span; \
-                without an offset they are in the schedule's zone, and a date alone is its midnight.
+                Occurrences with a queued, running or completed run are skipped. The range includes both ends. A time \
+                without an offset is in the schedule's time zone, and a date alone means midnight.
 
                 Example:
                   thalweg schedules backfill report --from 2026-12-01 --until 2026-12-07T23:59
@@ -51,10 +51,10 @@ extension SchedulesCommand {
         @Argument(help: "The schedule's name.")
         var name: String
 
-        @Option(help: ArgumentHelp("The beginning of the span.", valueName: "time"))
+        @Option(help: ArgumentHelp("The start of the range.", valueName: "time"))
         var from: String
 
-        @Option(help: ArgumentHelp("Its end.", valueName: "time"))
+        @Option(help: ArgumentHelp("The end of the range.", valueName: "time"))
         var until: String
 
         @OptionGroup var common: CommonOptions
@@ -73,17 +73,17 @@ extension SchedulesCommand {
 
     struct Pause: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Stop a schedule from starting runs. Those that run go on.",
+            abstract: "Pause a schedule. Runs in progress continue.",
             discussion: "Example:\n  thalweg schedules pause report --reason 'the mail server is moving'"
         )
 
         @Argument(help: "The schedule's name.")
         var name: String
 
-        @Option(help: "Why; lists show it.")
+        @Option(help: "The reason, shown in lists.")
         var reason: String?
 
-        @Flag(help: "Skip the runs that wait, rather than keep them for later.")
+        @Flag(help: "Skip queued runs instead of keeping them.")
         var dropQueued = false
 
         @OptionGroup var common: CommonOptions
@@ -100,14 +100,14 @@ extension SchedulesCommand {
 
     struct Resume: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Let a paused schedule go on. The instants of the pause are skipped.",
+            abstract: "Resume a paused schedule. Occurrences during the pause are skipped.",
             discussion: "Example:\n  thalweg schedules resume report"
         )
 
         @Argument(help: "The schedule's name.")
         var name: String
 
-        @Flag(help: "Treat the pause as an outage: the misfire policy says which instants still run.")
+        @Flag(help: "Treat the pause as an outage: the misfire policy decides what still runs.")
         var catchUp = false
 
         @OptionGroup var common: CommonOptions
@@ -116,14 +116,14 @@ extension SchedulesCommand {
             try await self.common.perform { session in
                 let body = JSONValue(members: ["catchUp": .bool(self.catchUp)])
                 let request = session.request(.post, .schedule, self.name, action: "resumption", body: body)
-                try await session.change(request, saying: "schedule \(self.name) goes on")
+                try await session.change(request, saying: "schedule \(self.name) is resumed")
             }
         }
     }
 
     struct Secret: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Give a webhook a new secret, and print it. The old one stops working.",
+            abstract: "Rotate a webhook's secret, and print it. The old one stops working.",
             discussion: """
                 The server never shows it again.
 
@@ -151,7 +151,7 @@ extension SchedulesCommand {
                     + Base64.encoded((0..<32).map { _ in .random(in: 0...255) })
                 let item = try await session.connection.send(session.request(.get, .schedule, self.name))
                 guard var definition = item.member("definition")?.objectValue, definition["webhook"] != nil else {
-                    throw ClientFailure.refused("Expected a schedule with a webhook, but \(self.name) has none")
+                    throw ClientFailure.refused("schedule \(self.name) has no webhook; add one to its definition first")
                 }
                 definition.set("webhook", JSONValue(members: ["secret": .string(secret)]))
                 guard given == nil else { return try await session.save(.schedule, self.name, .object(definition)) }
@@ -165,7 +165,7 @@ extension SchedulesCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Delete a schedule and its list of runs. Instances that it has started go on.",
+            abstract: "Delete a schedule and its run history. Its running instances continue.",
             discussion: "Example:\n  thalweg schedules delete report"
         )
 

@@ -6,7 +6,12 @@ import JSON
 struct SchedulesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schedules",
-        abstract: "Start processes at set times or by events: apply, preview and pause schedules, see their runs.",
+        abstract: "Manage schedules, which start processes at set times or on events.",
+        discussion: """
+            Examples:
+              thalweg schedules apply schedules.yaml
+              thalweg schedules runs report
+            """,
         subcommands: [
             List.self, Apply.self, Show.self, Preview.self, Runs.self, Run.self, Backfill.self, Pause.self, Resume.self,
             Secret.self, Delete.self,
@@ -20,7 +25,7 @@ struct SchedulesCommand: AsyncParsableCommand {
             discussion: "Example:\n  thalweg schedules list --state paused"
         )
 
-        @Option(name: .customLong("process"), help: ArgumentHelp("Only of this BPMN process id.", valueName: "id"))
+        @Option(name: .customLong("process"), help: ArgumentHelp("Filter by BPMN process id.", valueName: "id"))
         var processID: String?
 
         @Option(help: "Only in this state: active, paused, finished or broken.")
@@ -42,10 +47,11 @@ struct SchedulesCommand: AsyncParsableCommand {
 
     struct Apply: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Create or change the calendars and schedules of YAML files.",
+            abstract: "Create or update calendars and schedules from YAML files.",
             discussion: """
-                Calendars come first, then schedules in their order. It stops at the first one that is refused; \
-                applying a file again changes nothing. What the files do not name stays as it is.
+                Calendars are applied first, then schedules in file order. The command stops at the first one that is \
+                rejected. Applying a file again changes nothing, and anything that the files do not name is left as it \
+                is.
 
                 Example:
                   thalweg schedules apply schedules.yaml
@@ -105,10 +111,12 @@ struct SchedulesCommand: AsyncParsableCommand {
         @Option(help: "Take its definition from this YAML file, before it is applied.", completion: .file())
         var file: String?
 
-        @Option(help: ArgumentHelp("From then on; without an offset, in the schedule's zone.", valueName: "time"))
+        @Option(
+            help: ArgumentHelp("The start time. Without an offset, it is in the schedule's zone.", valueName: "time")
+        )
         var from: String?
 
-        @Option(help: "How many instants.")
+        @Option(help: "How many occurrences to show.")
         var count = 10
 
         @OptionGroup var common: CommonOptions
@@ -119,7 +127,7 @@ struct SchedulesCommand: AsyncParsableCommand {
                 body["count"] = .integer(self.count)
                 if let file {
                     guard let definition = try ScheduleFile(path: file).schedules[self.name] else {
-                        throw ClientFailure.usage("Expected a schedule '\(self.name)' in \(file), but there is none")
+                        throw ClientFailure.usage("there is no schedule '\(self.name)' in \(file); check the name")
                     }
                     body["definition"] = definition
                 }
@@ -136,7 +144,8 @@ struct SchedulesCommand: AsyncParsableCommand {
                         let start = item.member("startDate")?.stringValue.map(TerminalText.timestamp) ?? "skipped"
                         table.append([TerminalText.timestamp(item.text("localDate")), start, item.text("reason")])
                     }
-                    return table.rows.isEmpty ? ["it does not run again"] : table.lines(fitting: session.terminal.width)
+                    return table.rows.isEmpty
+                        ? ["the schedule has no future runs"] : table.lines(fitting: session.terminal.width)
                 }
             }
         }
@@ -144,7 +153,7 @@ struct SchedulesCommand: AsyncParsableCommand {
 
     struct Runs: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List runs, and instants that were skipped or missed, newest first.",
+            abstract: "List runs, including skipped and missed ones, newest first.",
             discussion: """
                 States: queued, running, completed, canceled, failed, skipped, missed.
 
@@ -157,11 +166,11 @@ struct SchedulesCommand: AsyncParsableCommand {
         @Argument(help: "Only of this schedule.")
         var name: String?
 
-        @Option(help: "Only in these states, with commas between them.")
+        @Option(help: "Filter by state; comma-separated.")
         var state: String?
 
         @Option(
-            help: ArgumentHelp("Only those due since then: 2h, or 2026-03-01T12:00:00Z.", valueName: "time"),
+            help: ArgumentHelp("Only runs due since this time: 2h (ago), or 2026-03-01T12:00:00Z.", valueName: "time"),
             transform: TimeArgument.argument
         )
         var since: String?

@@ -12,9 +12,12 @@ package enum DrillCommands {
 struct DrillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
-        abstract: "Rehearse faults: a load, faults in it, and proof of what was expected.",
+        abstract: "Run fault drills: inject faults under load, and check the results.",
         discussion: """
-            Exit codes: 0 all expectations were met; 1 one was not; 2 the drill itself could not be run.
+            Exit codes: 0 all expectations were met; 1 an expectation was not met; 2 the drill could not be run.
+
+            Example:
+              thalweg drill chaos/kill-leader.yaml --short
             """,
         subcommands: [DrillRunCommand.self, DrillCheckCommand.self],
         defaultSubcommand: DrillRunCommand.self

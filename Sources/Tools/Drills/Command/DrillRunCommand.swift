@@ -5,14 +5,14 @@ import ProcessKit
 struct DrillRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
-        abstract: "Run a scenario against a cluster of the drill's own, or rehearse with a running one.",
+        abstract: "Run a scenario against a temporary cluster, or against a running one.",
         discussion: """
-            Starts nodes as processes of this machine, lets clients and workers use them, does to them what the \
-            scenario says, and compares at the end what was acknowledged with what every node shows. The scenarios of \
-            the project are in chaos/. Ctrl-C undoes the faults, ends everything and leaves nothing behind.
+            Starts nodes as local processes, runs clients and workers against them, and injects the scenario's faults. \
+            At the end it compares what was acknowledged with what each node shows. The project's scenarios are in \
+            chaos/. Ctrl-C reverts the faults, stops all processes and cleans up.
 
-            With --cluster only leadership transfers and pauses of local processes are done, against the cluster that \
-            runs there; name all its nodes.
+            With --cluster, the drill runs against an existing cluster, and only transfers leadership and pauses local \
+            processes. List all of the cluster's nodes.
 
             Examples:
               thalweg drill chaos/kill-leader.yaml
@@ -163,7 +163,11 @@ struct DrillRunCommand: AsyncParsableCommand {
 struct DrillCheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
-        abstract: "Check the history of a drill's registers again."
+        abstract: "Check a drill's recorded history for linearizability again.",
+        discussion: """
+            Example:
+              thalweg drill check drill-report/kill-leader/history.jsonl
+            """
     )
 
     @Argument(help: "The file history.jsonl of a report.")

@@ -36,9 +36,9 @@ package struct LocalCluster: Sendable {
             let found = try LocalClusterDefinition(json: bytes, source: file)
             guard wanted.map({ Self.fits($0, found) }) ?? true else {
                 throw LocalClusterError(
-                    "Expected the nodes and ports that '\(folder)' was made with (\(found.nodes.count) nodes, port "
-                        + "\(found.nodes[0].httpPort)); leave the options out, choose another folder with --data, or "
-                        + "begin anew with --fresh"
+                    "'\(folder)' was created with other settings (\(found.nodes.count) nodes, port "
+                        + "\(found.nodes[0].httpPort)); omit the options, choose another folder with --data, or "
+                        + "start again with --fresh"
                 )
             }
             definition = found
@@ -74,13 +74,15 @@ package struct LocalCluster: Sendable {
         for index in definition.nodes.indices {
             if definition.nodes[index].httpPort == 0 {
                 guard let port = ports.next(from: 0) else {
-                    throw LocalClusterError("Expected a free port, but got none")
+                    throw LocalClusterError("there is no free port; stop a program that uses many")
                 }
                 definition.nodes[index].httpPort = Int(port)
             }
             let first = definition.nodes[index].clusterPort
             guard let port = ports.next(from: first) else {
-                throw LocalClusterError("Expected a free port from \(first) on, but got none")
+                throw LocalClusterError(
+                    "there is no free port from \(first) up; choose others with --port or --definition"
+                )
             }
             definition.nodes[index].clusterPort = Int(port)
         }
@@ -100,8 +102,8 @@ package struct LocalCluster: Sendable {
         guard access(folder, F_OK) == 0 else { return }
         guard access(file, F_OK) == 0 else {
             throw LocalClusterError(
-                "Expected a local cluster in '\(folder)', but there is no \(definitionName); --fresh removes only what "
-                    + "this command has made"
+                "'\(folder)' has no \(definitionName), so it is not a local cluster; --fresh removes only what this "
+                    + "command has created"
             )
         }
         // The definition goes last: what is left of a removal that was interrupted can still be removed.
@@ -134,7 +136,7 @@ package struct LocalCluster: Sendable {
     }
 
     private static func cannotRemove(_ path: String) -> LocalClusterError {
-        LocalClusterError("Expected to remove '\(path)', but got: \(SystemInfo.description(of: errno))")
+        LocalClusterError("cannot remove '\(path)': \(SystemInfo.description(of: errno))")
     }
 
     private static func makeFolder(_ path: String) throws(LocalClusterError) {
@@ -142,7 +144,7 @@ package struct LocalCluster: Sendable {
         for part in path.split(separator: "/") {
             partial += "/\(part)"
             guard mkdir(partial, 0o750) == 0 || errno == EEXIST else {
-                throw LocalClusterError("Expected to make '\(partial)', but got: \(SystemInfo.description(of: errno))")
+                throw LocalClusterError("cannot create '\(partial)': \(SystemInfo.description(of: errno))")
             }
         }
     }
@@ -154,7 +156,7 @@ package struct LocalCluster: Sendable {
         let isWritten = descriptor >= 0 && writeBytes(descriptor, bytes) == bytes.count
         if descriptor >= 0 { close(descriptor) }
         guard isWritten, rename(temporary, path) == 0 else {
-            throw LocalClusterError("Expected to write '\(path)', but got: \(SystemInfo.description(of: errno))")
+            throw LocalClusterError("cannot write '\(path)': \(SystemInfo.description(of: errno))")
         }
     }
 }
@@ -176,7 +178,7 @@ extension LocalCluster {
             group.cancelAll()
         }
         guard running.isStopping else {
-            throw LocalClusterError("every node has ended by itself; the lines above say why")
+            throw LocalClusterError("all nodes have exited; see their output above")
         }
     }
 
@@ -205,7 +207,7 @@ extension LocalCluster {
     private func stopWhenInterrupted(_ running: RunningNodes) async {
         var interrupts = Interrupts.stream().makeAsyncIterator()
         guard await interrupts.next() != nil else { return }
-        Console.note("stopping; press Ctrl-C again to end everything at once")
+        Console.note("stopping; press Ctrl-C again to kill all nodes immediately")
         running.stop()
         await withTaskGroup(of: Void.self) { group in
             group.addTask { try? await Task.sleep(for: Self.stopPatience) }

@@ -36,10 +36,10 @@ package struct LocalClusterDefinition: Equatable, Sendable {
     /// Nodes 1 to `count` with HTTP ports from `httpPort` on; with `httpPort` 0 all ports are any free ones.
     package init(count: Int, httpPort: Int) throws(LocalClusterError) {
         guard (1...Self.nodeLimit).contains(count) else {
-            throw LocalClusterError("Expected 1 to \(Self.nodeLimit) nodes, but got \(count)")
+            throw LocalClusterError("--nodes must be between 1 and \(Self.nodeLimit)")
         }
         guard (0...65_536 - count).contains(httpPort) else {
-            throw LocalClusterError("Expected a port of 0 to \(65_536 - count) for \(count) nodes, but got \(httpPort)")
+            throw LocalClusterError("--port must be between 0 and \(65_536 - count) for \(count) nodes")
         }
         nodes = (0..<count).map { index in
             Node(
