@@ -171,7 +171,9 @@ import Testing
         world.run(seconds: 10)
 
         #expect(world.open.contains("no-leader:group-1") && world[5].mayLead)
-        #expect(world.book["single-copy:cluster"]?.finding.summary == "Only node 3 still has a sound copy of group 1.")
+        #expect(
+            world.book["single-copy:cluster"]?.finding.summary == "Only node 3 still has an intact copy of group 1."
+        )
     }
 
     @Test func `a majority in which nobody leads is told`() {

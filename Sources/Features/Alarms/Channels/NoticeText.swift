@@ -40,7 +40,7 @@ struct NoticeText {
         let count = alarm.record.count > 1 ? " (\(alarm.record.count) times)" : ""
         guard alarm.record.isOpen else {
             let span = "It lasted from \(since) to \(Self.text(alarm.record.lastSeenAt))\(count)."
-            return ["This is over: \(alarm.finding.summary)", span]
+            return ["Cleared: \(alarm.finding.summary)", span]
         }
         return [
             alarm.finding.summary, "Next step: \(alarm.nextStep)", "Since: \(since)\(count)",

@@ -14,7 +14,7 @@ package struct Notifier: Sendable {
     /// - Throws: `ChannelFailure` if a channel needs libcurl and that is missing.
     package init(_ settings: AlarmSettings, clusterID: String, node: NodeID) throws {
         if settings.channels.values.contains(where: { $0.destination.needsLibcurl }), !ccurl_load() {
-            throw ChannelFailure("Expected libcurl.so.4 for these channels, but it is missing: install libcurl4")
+            throw ChannelFailure("These channels need libcurl.so.4, which is missing: install libcurl4")
         }
         self.settings = settings
         self.node = node
@@ -49,7 +49,7 @@ package struct Notifier: Sendable {
             group.addTask { try await execute(words, text) }
             group.addTask {
                 try await Task.sleep(for: .seconds(timeoutSeconds))
-                throw ChannelFailure("the command did not end within \(timeoutSeconds) s")
+                throw ChannelFailure("the command did not exit within \(timeoutSeconds) s")
             }
             defer { group.cancelAll() }
             try await group.next()

@@ -51,11 +51,11 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     package var nextStep: String {
         switch self {
         case .nodeDown: "Check the machine and the node's log. Start it again, or replace it if its disk is gone."
-        case .nodeAway: "Start the node again, or remove it from the cluster if it is gone for good."
+        case .nodeAway: "Start the node again, or remove it from the cluster if it is permanently lost."
         case .linkDown: "Check the network and the firewall between the two nodes. Do not restart them."
         case .siteLost: "Check power and network at the site. Do not restart nodes at the other sites."
         case .quorumLost: "Bring the missing nodes back with their disks. If those are gone, see the runbook."
-        case .noLeader: "Run 'thalweg top' and look for disk or clock alarms that keep nodes from leading."
+        case .noLeader: "Run 'thalweg top' and look for disk or clock alarms that prevent nodes from becoming leader."
         case .singleCopy: "Leave that node running, and bring another node back with its disk."
         case .replicaLag: "Check the node's disk and network, and send clients to other nodes meanwhile."
         case .diskStalled: "Check the disk with 'dmesg' and 'iostat -x 1'."

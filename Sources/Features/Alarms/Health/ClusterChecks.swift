@@ -87,7 +87,7 @@ struct ClusterChecks {
         return running.flatMap { one in
             running.filter { one.heartbeat?.liveness(of: $0.node)?.isDown == true }.map { other in
                 let (low, high) = (min(one.node, other.node), max(one.node, other.node))
-                let text = "Node \(one.node) does not hear node \(other.node), although both are running."
+                let text = "Node \(one.node) gets no heartbeats from node \(other.node), although both are running."
                 return AlarmKind.linkDown.finding(.warning, "link-\(low)-\(high)", text)
             }
         }
@@ -106,7 +106,7 @@ struct ClusterChecks {
     private var leaderless: [Finding] {
         guard picture.hasQuorum == true, picture.isComplete else { return [] }
         return picture.leaderlessGroups.map {
-            AlarmKind.noLeader.finding(.critical, "group-\($0)", "Group \($0) has no leader and takes no commands.")
+            AlarmKind.noLeader.finding(.critical, "group-\($0)", "Group \($0) has no leader and accepts no commands.")
         }
     }
 
@@ -116,7 +116,7 @@ struct ClusterChecks {
             let left = copies.filter { copy in members.contains { $0.node == copy.node } }
             guard left.count == 1 else { continue }
             let what = group == .cluster ? "the cluster's data" : "group \(group)"
-            let text = "Only \(Self.list(left)) still has a sound copy of \(what)."
+            let text = "Only \(Self.list(left)) still has an intact copy of \(what)."
             return [AlarmKind.singleCopy.finding(.critical, "cluster", text)]
         }
         return []
@@ -148,7 +148,9 @@ struct ClusterChecks {
                 found.append(AlarmKind.featureLevel.finding(.warning, entry.node.source, text))
             }
             if let missing = channels.subtracting(heartbeat.channels).min() {
-                let text = "Node \(entry.node) lacks the channel '\(missing)', which gets nothing while it leads."
+                let text =
+                    "Node \(entry.node) lacks the channel '\(missing)', which gets no notifications while that node "
+                    + "is the leader."
                 found.append(AlarmKind.channelsDiffer.finding(.warning, entry.node.source, text))
             }
         }
