@@ -9,7 +9,8 @@ extension Module {
         eventNumbers: 1_000...1_099,
         records: [ClusterSettingRecord.self],
         events: [FeatureLevelRaised.self],
-        internalCommands: [RaiseFeatureLevel.self]
+        internalCommands: [RaiseFeatureLevel.self],
+        runtime: { _, _ in ClusterState() }
     )
 }
 

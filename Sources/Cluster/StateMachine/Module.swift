@@ -1,8 +1,7 @@
 package import Identifiers
 package import Records
 
-/// What a module brings to the state machine of a group: a row of the catalogue. What it does while a group runs,
-/// beside what its events and commands say themselves, is its `ModuleRuntime`.
+/// What a module brings to the state machine of a group: a row of the catalogue.
 package struct Module: Sendable {
     package let name: String
     /// Kinds of events that are the module's, for ever.
@@ -18,6 +17,10 @@ package struct Module: Sendable {
     package let migrations: [Migration]
     /// The newest feature level that its code asks for and no declaration shows, such as that of a changed rule.
     package let featureLevel: FeatureLevel
+    /// Adds what other modules' runtimes in a group need from this one, before any runtime is made.
+    package let link: @Sendable (GroupID, inout ModuleEnvironment) -> Void
+    /// Makes the module's runtime for a group; nil where its events and commands need none.
+    package let runtime: @Sendable (GroupID, ModuleEnvironment) -> (any ModuleRuntime)?
 
     package init(
         _ name: String,
@@ -30,7 +33,9 @@ package struct Module: Sendable {
         answers: [any AnswerKind.Type] = [],
         metrics: [EventMetric] = [],
         migrations: [Migration] = [],
-        featureLevel: FeatureLevel = .first
+        featureLevel: FeatureLevel = .first,
+        link: @escaping @Sendable (GroupID, inout ModuleEnvironment) -> Void = { _, _ in },
+        runtime: @escaping @Sendable (GroupID, ModuleEnvironment) -> (any ModuleRuntime)? = { _, _ in nil }
     ) {
         self.name = name
         self.eventNumbers = eventNumbers
@@ -43,6 +48,8 @@ package struct Module: Sendable {
         self.metrics = metrics
         self.migrations = migrations
         self.featureLevel = featureLevel
+        self.link = link
+        self.runtime = runtime
     }
 
     /// What every machine has: receipts of requests, what is put aside, and who its members are.

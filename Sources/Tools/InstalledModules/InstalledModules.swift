@@ -9,22 +9,18 @@ import Schedules
 package import StateMachine
 
 extension Catalogue {
-    /// The modules of this server. A new one gets its place here, and its runtime, if it has one, below.
+    /// The product's modules, for tests and simulations that need no node and no web layer. A test compares them with
+    /// those of `installedFeatures`.
     package static let installed = Catalogue([
-        .processEngine, .clusterState, .alarms, .identity, .schedules, .runners, .objects,
+        .processEngine, .clusterState, .alarms, .identity, .runners, .schedules, .objects,
     ])
 }
 
 extension GroupMachine {
-    /// The state machine of a group of this server.
+    /// A group's machine with the product's modules.
     package convenience init(group: GroupID, catalogue: Catalogue = .installed, environment: EngineEnvironment) {
-        var (environment, others) = (environment, [any ModuleRuntime]())
-        if group == Scheduler.home {
-            environment.observer = ScheduledInstances()
-            others.append(Scheduler(engine: ScheduledInstances(), rules: environment.timeZoneRules))
-        }
-        if group == ObjectUpkeep.home { others.append(ObjectUpkeep(stored: Scheduler.objectStored)) }
-        let runtimes: [any ModuleRuntime] = [Engine(environment: environment), ClusterState(), RunnerUpkeep()]
-        self.init(group: group, catalogue: catalogue, runtimes: runtimes + others)
+        var modules = ModuleEnvironment()
+        modules[EngineEnvironment.self] = environment
+        self.init(group: group, catalogue: catalogue, environment: modules)
     }
 }

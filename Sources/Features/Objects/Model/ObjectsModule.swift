@@ -19,8 +19,19 @@ extension Module {
             RenewUpload.self, EndUpload.self,
         ],
         internalCommands: [TidyObjects.self],
-        answers: [StoredVersion.self]
+        answers: [StoredVersion.self],
+        runtime: { group, environment in
+            guard group == ObjectUpkeep.home else { return nil }
+            return ObjectUpkeep(stored: (environment[ObjectObserver.self] ?? ObjectObserver { _, _ in }).stored)
+        }
     )
+}
+
+/// Lets another module react to each new version of an object, in the transaction that stores it.
+package struct ObjectObserver: Sendable {
+    let stored: @Sendable (ObjectRecord, Transaction) throws -> Void
+
+    package init(stored: @escaping @Sendable (ObjectRecord, Transaction) throws -> Void) { self.stored = stored }
 }
 
 extension Permission {

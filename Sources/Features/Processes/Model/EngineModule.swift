@@ -13,6 +13,7 @@ extension Module {
             Answer.MessageCorrelated.self, Answer.ResultLost.self, Answer.Evaluation.self,
             Answer.ConditionsEvaluated.self, Answer.ChangeForecast.self, Answer.Redirection.self,
         ],
-        metrics: EngineCounters.all
+        metrics: EngineCounters.all,
+        runtime: { _, environment in Engine(environment: environment.required(EngineEnvironment.self)) }
     )
 }

@@ -18,7 +18,8 @@ extension Module {
             AcquireLock.self, ReleaseLocks.self,
         ],
         internalCommands: [DropExpired.self],
-        answers: [JobClaim.self]
+        answers: [JobClaim.self],
+        runtime: { _, _ in RunnerUpkeep() }
     )
 }
 

@@ -24,7 +24,15 @@ extension Module {
             EventMetric(.runsStarted, "thalweg_schedule_runs_started_total", "Runs that schedules have started."),
             EventMetric(.runsFailed, "thalweg_schedule_runs_failed_total", "Runs that could not be started."),
             EventMetric(.runsSkipped, "thalweg_schedule_skips_total", "How often a schedule has skipped runs."),
-        ]
+        ],
+        link: { group, environment in
+            guard group == Scheduler.home else { return }
+            ScheduledInstances.observeInstances(in: &environment)
+            Scheduler.observeObjects(in: &environment)
+        },
+        runtime: { group, environment in
+            group == Scheduler.home ? ScheduledInstances.scheduler(in: environment) : nil
+        }
     )
 }
 

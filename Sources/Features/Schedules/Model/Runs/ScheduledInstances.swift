@@ -1,12 +1,21 @@
+import FEEL
+import Identifiers
 import ProcessEngine
-import Schedules
 import StateMachine
 
-/// Joins schedules and the engine, neither of which knows the other (decision 140). Schedules have the engine execute
-/// the commands that clients send, but within their own transaction.
+/// Connects schedules to the engine, which knows nothing of them. Schedules have the engine execute the commands that
+/// clients send, but within their own transaction.
 struct ScheduledInstances: RunEngine {
     /// Nobody waits for an answer.
     private static let request = RequestID.gateway(GatewayID(.local, incarnation: 0), sequence: 0)
+
+    static func scheduler(in environment: ModuleEnvironment) -> Scheduler {
+        Scheduler(engine: Self(), rules: environment.required(EngineEnvironment.self).timeZoneRules)
+    }
+
+    static func observeInstances(in environment: inout ModuleEnvironment) {
+        environment[EngineEnvironment.self]?.observer = Self()
+    }
 
     func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) throws -> Bool {
         guard let version else { return try state.latestDefinition(processID: processID, tenantID: tenantID) != nil }

@@ -1,8 +1,11 @@
 import Objects
-import Schedules
 import StateMachine
 
 extension Scheduler {
+    static func observeObjects(in environment: inout ModuleEnvironment) {
+        environment[ObjectObserver.self] = ObjectObserver { try objectStored($0, in: $1) }
+    }
+
     /// Joins objects and schedules, which are in the same group: a version and its runs are one transaction.
     static func objectStored(_ row: ObjectRecord, in transaction: Transaction) throws {
         var object = StoredObject(key: row.key, name: row.name.name, collection: row.name.collection)
