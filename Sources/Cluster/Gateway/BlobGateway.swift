@@ -1,5 +1,5 @@
 package import Objects
-package import ProcessEngine
+package import StateMachine
 
 /// Why the content of a large object cannot be stored or read.
 package enum BlobFailure: Error, Hashable, Sendable, CustomStringConvertible {

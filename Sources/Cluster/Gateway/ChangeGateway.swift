@@ -1,5 +1,5 @@
 package import Identifiers
-package import ProcessEngine
+package import StateMachine
 
 /// What about a process or one of its instances has changed.
 package struct ChangeKinds: OptionSet, Hashable, Sendable {

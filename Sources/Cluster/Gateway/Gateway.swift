@@ -1,6 +1,6 @@
 package import Identifiers
 package import Outcomes
-package import ProcessEngine
+package import StateMachine
 
 /// How a command is to be handled on its way.
 package struct RequestOptions: Hashable, Sendable {

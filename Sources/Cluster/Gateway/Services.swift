@@ -9,4 +9,10 @@ package struct Services: Sendable {
         get { byType[ObjectIdentifier(type)].flatMap { $0 as? Service } }
         set { byType[ObjectIdentifier(type)] = newValue.map { $0 as any Sendable } }
     }
+
+    /// A service that every node has.
+    package func required<Service: Sendable>(_ type: Service.Type) -> Service {
+        guard let service = self[type] else { preconditionFailure("No \(type) is registered.") }
+        return service
+    }
 }

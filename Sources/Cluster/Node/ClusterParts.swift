@@ -2,28 +2,20 @@ import ClusterCertificates
 import ClusterTransport
 import Gateway
 import Identifiers
-import InstalledModules
 import Logging
-import ProcessEngine
+import StateMachine
 
 /// What a node of a cluster has beside what a node that is alone has, too.
 struct ClusterParts: Sendable {
     let settings: ClusterSettings
-    /// For this node's listeners and those of other nodes.
-    let changes: NodeChanges
     let link: ClusterLink
     let snapshots: SnapshotExchange
     let repairer: StateRepairer
     let health: HealthWatch
     private let traffic: PeerTraffic
 
-    init(
-        _ settings: ClusterSettings,
-        _ base: NodeBase,
-        _ files: GroupFiles,
-        _ right: LeadershipRight,
-        _ monitor: HealthRunner
-    ) throws {
+    init(_ settings: ClusterSettings, _ context: NodeContext, _ services: [any NodeService]) throws {
+        let (base, files, right) = (context.base, context.files, context.right)
         let (folder, logger) = (base.folder, base.logger)
         guard let link = base.link else { preconditionFailure("a member of a cluster has a way to the others") }
         link.sites.load(from: folder, own: base.configuration.labels)
@@ -53,7 +45,6 @@ struct ClusterParts: Sendable {
             logger: logger
         )
         health = HealthWatch(link: link, right: right, groups: base.groups, clock: base.clock, logger: logger)
-        changes = NodeChanges(base)
         traffic = PeerTraffic(
             link: link,
             groups: base.groups,
@@ -63,17 +54,17 @@ struct ClusterParts: Sendable {
                 replicas: ReplicaAccess(base: base, files: files),
                 sites: link.sites,
                 blame: base.blame,
-                monitor: monitor,
                 comparison: base.comparisonAnswers,
                 queries: PlacedQueries(base: base),
-                changes: changes,
-                inspection: NodeInspection(base, monitor: monitor),
-                chunks: ChunkExchange(base: base),
+                inspection: NodeInspection(context: context),
+                catalogue: link.catalogue,
+                handlers: PeerRequests.handlers(of: services),
                 reports: base.reports,
                 clock: base.clock,
                 logger: logger
             ),
             snapshots: snapshots,
+            services: services,
             blame: base.blame,
             right: right,
             clock: base.clock,

@@ -1,7 +1,7 @@
 import Glibc
 import Identifiers
-import ProcessEngine
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Where the marks of the commands under execution lie; the signal handler can use nothing but this.

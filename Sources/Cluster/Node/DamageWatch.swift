@@ -1,8 +1,8 @@
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftLog
 import SQLite
+import StateMachine
 import StateStore
 import Synchronization
 

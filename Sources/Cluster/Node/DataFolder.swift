@@ -25,11 +25,14 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 /// log/             the Raft log of all groups
 /// state/<group>/   the state of a group
 /// history/<group>/ finished instances and the event stream
-/// objects/         the content of large objects: see `ChunkFolder`
+/// objects/         the content of large objects
 /// ```
 package final class DataFolder: Sendable {
     /// The layout this version writes. It reads this one only.
     package static let formatVersion = 3
+
+    /// The folder for files that are too many to sync at every start. Whoever writes one there makes it durable.
+    package static let bulkFolderName = "objects"
 
     package let path: String
     package let identity: FolderIdentity
@@ -88,7 +91,7 @@ package final class DataFolder: Sendable {
     package func space() -> (available: UInt64, total: UInt64)? { Self.space(at: path) }
 
     /// The same for the file system of any path.
-    static func space(at path: String) -> (available: UInt64, total: UInt64)? {
+    package static func space(at path: String) -> (available: UInt64, total: UInt64)? {
         var facts = statvfs()
         guard statvfs(path, &facts) == 0 else { return nil }
         let block = UInt64(facts.f_frsize)

@@ -1,9 +1,9 @@
 import Foundation
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftLog
 import SQLite
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -24,8 +24,7 @@ enum FolderSettling {
                 name.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
             }
             if name == "." || name == ".." { continue }
-            // Chunks are many, and each is made durable before it is counted on.
-            if depth == 0, name == ChunkFolder.name { continue }
+            if depth == 0, name == DataFolder.bulkFolderName { continue }
             var facts = stat()
             guard lstat("\(path)/\(name)", &facts) == 0 else { continue }
             switch facts.st_mode & S_IFMT {

@@ -1,5 +1,5 @@
 import Identifiers
-import ProcessEngine
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -1,7 +1,7 @@
 import Identifiers
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 
 /// What a group's actions reach.
 struct GroupConnections: Sendable {
@@ -29,6 +29,9 @@ struct GroupConnections: Sendable {
     var briefing: LeaderBriefing?
     /// Takes the placement table from group 0.
     var placement: KnownPlacement
+    var coordinator: any GroupCoordinator
+    /// Makes the observers of a replica that starts.
+    var observers: @Sendable (GroupID) -> [any StateObserver]
     /// Is told of what cannot be read.
     var damages: DamageWatch
     /// The node cannot go on.

@@ -1,4 +1,5 @@
-import ProcessEngine
+import InstanceRecords
+import StateMachine
 
 /// How many groups of instances a node has. That is settled when its folder is made: for a cluster by `cluster init`,
 /// for a server alone by its first start. One group alone is not written down. A member of a cluster also writes down

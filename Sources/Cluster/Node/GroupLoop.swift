@@ -1,13 +1,12 @@
-import Alarms
+import ClusterState
 import Gateway
 import Identifiers
-import Identity
 import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
 import SQLite
+import StateMachine
 import StateStore
 import Synchronization
 
@@ -67,10 +66,7 @@ final class GroupLoop: @unchecked Sendable {
     private var lastLeader: NodeID?
     /// Whether those who wait were last told that the group sleeps; nil before they were told anything.
     private var wasAsleep: Bool?
-    /// Of the state that the alarms were last read from.
-    private var alarmsRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
-    /// Of the state that the identities were last read from.
-    private var identitiesRead: (version: Int64, generation: UInt64) = (0, 0)
+    private let observers: [any StateObserver]
 
     /// Of the present step: what is still to be done, and what came of the rest.
     private var actions: ArraySlice<HostAction> = []
@@ -106,6 +102,7 @@ final class GroupLoop: @unchecked Sendable {
         self.clock = clock
         self.logger = logger
         self.tickPhase = tickPhase
+        observers = connections.observers(runner.group)
         pace = WritePace(now: clock.now)
         host = GroupHost(replica: replica, timing: HostTiming(), time: clock.now)
         files.serve(replica, runner)
@@ -369,7 +366,10 @@ final class GroupLoop: @unchecked Sendable {
             Task { [runner] in await briefing.brief(runner, term: term) }
         case .lostLeadership: logger.notice("no longer leads its group", metadata: ["group": "\(runner.group)"])
         case .readReady(let id):
-            if runner.group == .cluster { publishIdentities(isWanted: true) }
+            if runner.group == .cluster || !observers.isEmpty {
+                runner.vitals.lastReadIndex.withLock { [applied = replica.appliedIndex] in $0 = applied }
+                notifyObservers()
+            }
             runner.requests.tell(.readAnswered(id, isReady: true))
         case .readFailed(let id): runner.requests.tell(.readAnswered(id, isReady: false))
         case .membersChanged(let membership): connections.membersChanged(runner.group, membership)
@@ -401,39 +401,20 @@ final class GroupLoop: @unchecked Sendable {
             && !work.append.entries.isEmpty
     }
 
-    /// Only what is committed: an open batch has its effects in the state.
-    private func publishAlarms() {
-        guard !replica.hasOpenBatch, replica.damage == nil else { return }
-        if alarmsRead != (replica.appliedIndex, files.generation) {
-            // What cannot be read is found by the scan; the last alarms stay until then.
-            guard let book = try? AlarmBook(reading: files.state) else { return }
-            alarmsRead = (replica.appliedIndex, files.generation)
-            runner.vitals.alarms.withLock { $0.book = book }
-        }
-        if replica.isReady { runner.vitals.alarms.withLock { [term = replica.term] in $0.ledTerm = term } }
-    }
-
-    /// Only what is committed. They are read again only when their version has changed.
-    ///
-    /// - Parameter isWanted: whether a reader is about to be told that it may go on.
-    private func publishIdentities(isWanted: Bool = false) {
-        let applied = replica.appliedIndex
-        if isWanted { runner.vitals.identities.withLock { $0.wanted = applied } }
-        // What cannot be read is found by the scan. Until then nothing is confirmed.
-        guard replica.damage == nil, let version = try? IdentityBook.version(in: files.state) else { return }
-        if identitiesRead != (version, files.generation) {
-            guard !replica.hasOpenBatch, let book = try? IdentityBook(reading: files.state) else { return }
-            identitiesRead = (version, files.generation)
-            runner.vitals.identities.withLock { $0.book = book }
-        }
-        runner.vitals.identities.withLock { $0.index = applied }
+    private func notifyObservers() {
+        guard !observers.isEmpty, replica.damage == nil else { return }
+        let observed = ObservedReplica(
+            state: files.state,
+            appliedIndex: replica.appliedIndex,
+            generation: files.generation,
+            hasOpenBatch: replica.hasOpenBatch,
+            ledTerm: replica.isReady ? replica.term : nil
+        )
+        for observer in observers { observer.observe(observed) }
     }
 
     private func publish() {
-        if runner.group == .cluster {
-            publishAlarms()
-            publishIdentities()
-        }
+        notifyObservers()
         let (leader, members) = (replica.leader, replica.latestMembership.configuration)
         let isNews = leader != known.leader || members != known.members
         if isNews {
@@ -507,7 +488,7 @@ final class GroupLoop: @unchecked Sendable {
             // First, so that no table is seen with slots that are older than it.
             if let slots = try files.state.slotTable()?.slots { connections.placement.adopt(slots: slots) }
             if let layout = try files.state.clusterLayout() { try connections.placement.adopt(layout) }
-            let open = try connections.placement.isInUse ? files.state.openLinks() : []
+            let open = try connections.placement.isInUse ? connections.coordinator.openLinks(in: files.state) : []
             connections.placement.adopt(open, at: placementIndex)
         } catch {
             logger.error("the placement table cannot be read", metadata: ["error": "\(error)"])

@@ -1,25 +1,25 @@
 import Foundation
-import Identifiers
+package import Identifiers
 import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
-import StateStore
-import Synchronization
+import StateMachine
+package import StateStore
+package import Synchronization
 
 /// One group on this node: what arrives for its replica, what others see of it, and its start and end.
-final class GroupRunner: Sendable {
-    let group: GroupID
+package final class GroupRunner: Sendable {
+    package let group: GroupID
     let mailbox: GroupMailbox
     /// Where those wait who want something of the group.
-    let requests: RequestDesk
+    package let requests: RequestDesk
     /// Shows the state to whoever compares it with others'.
     let comparison = ComparisonDesk()
     /// What the group's leaders have let this node know.
     let signs = LeaderSigns()
-    let vitals = GroupVitals()
-    let view = Mutex(GroupView())
+    package let vitals = GroupVitals()
+    package let view = Mutex(GroupView())
     /// Nil without a replica, and for a group without instances.
     let readers = Mutex<GroupReaders?>(nil)
     /// What the replica knows, and what counts instead for a group that is served by other nodes.
@@ -56,13 +56,16 @@ final class GroupRunner: Sendable {
     }
 
     /// Whether a replica runs here.
-    var isHosted: Bool { isStarted.load(ordering: .relaxed) }
+    package var isHosted: Bool { isStarted.load(ordering: .relaxed) }
     /// Whether requests go by what other nodes report, and queries to them.
-    var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
-    var sight: GroupSight { sights.withLock { $0.elsewhere ?? $0.own } }
+    package var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
+    package var sight: GroupSight { sights.withLock { $0.elsewhere ?? $0.own } }
 
     /// Nil without a replica, and for a group without instances.
     var history: HistoryRunner? { readers.withLock { $0?.history } }
+
+    /// Reads this node's saved state and history. Nil without a replica, and for a group without instances.
+    package var readerPool: ReaderPool? { readers.withLock { $0?.pool } }
 
     func see(own sight: GroupSight) { see { $0.own = sight } }
     func see(elsewhere sight: GroupSight?) { see { $0.elsewhere = sight } }

@@ -1,10 +1,10 @@
 import Glibc
 import Identifiers
-import InstalledModules
-import ProcessEngine
+import InstanceRecords
 import RaftCore
 import RaftLog
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 
@@ -137,11 +137,7 @@ struct GroupStarter {
                         storage: reader(try Membership(decoding: state.membership))
                     ),
                     state: state,
-                    machine: GroupMachine(
-                        group: opened.group,
-                        catalogue: configuration.catalogue,
-                        environment: GroupStarter.environment(configuration)
-                    ),
+                    machine: configuration.installation.machine(of: opened.group, for: configuration),
                     marker: marker,
                     limits: limits
                 )
@@ -207,19 +203,6 @@ struct GroupStarter {
         raft.heartbeatTicks = GroupTiming.heartbeatTicks
         raft.randomSeed = UInt64.random(in: 0 ... .max)
         raft.maxApplyingBytes = ReplicaLimits().appliedBytesPerStep
-    }
-
-    private static func environment(_ configuration: NodeConfiguration) -> EngineEnvironment {
-        var limits = EngineLimits()
-        // A partition of the history stays a little longer than its instances.
-        let retention = 2 * 1_000 * min(configuration.historyRetention.components.seconds, 3_155_760_000)
-        limits.deletionRetention = max(limits.deletionRetention, retention)
-        return EngineEnvironment(
-            modelReader: BPMNModelReader(),
-            timeZoneRules: SystemTimeZones(),
-            limits: limits,
-            trappingElementIDs: configuration.trappingElementIDs
-        )
     }
 
     static var stateOptions: StateOptions { stateOptions(groups: 1) }

@@ -1,11 +1,11 @@
 import Dispatch
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
 import SQLite
+import StateMachine
 import StateStore
 
 /// What a group has on disk: its part of the log, and its state. Does what its `GroupHost` says, on the group's thread.

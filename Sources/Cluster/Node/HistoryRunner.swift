@@ -1,10 +1,10 @@
 import Dispatch
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -20,8 +20,6 @@ struct NodeBase: Sendable {
     let crashFile: CrashFile
     let blame: CrashBlame
     let damages: DamageWatch
-    let chunks: ChunkStore
-    let jobLogs: JobLogShelf
     /// For what reads states and blocks.
     let queryThreads = NIOThreadPool(numberOfThreads: 4)
     let logger: Logger
@@ -31,7 +29,9 @@ struct NodeBase: Sendable {
         let folder = try DataFolder(path: configuration.dataFolder)
         let clock = NodeClock(ahead: configuration.clockAhead)
         let node = NodeID(folder.identity.nodeID)
-        let link = try settings.map { try ClusterLink($0, node: node, folder: folder, logger: logger) }
+        let link = try settings.map {
+            try ClusterLink($0, node: node, folder: folder, catalogue: configuration.catalogue, logger: logger)
+        }
         let count = try GroupCount.settle(folder, settings, wanted: configuration.groups)
         let placement = KnownPlacement(
             founded: settings?.origin == .joiner && count > 1 ? nil : count,
@@ -42,6 +42,7 @@ struct NodeBase: Sendable {
             placement,
             node: node,
             link: link,
+            coordinator: configuration.installation.coordinator,
             threadCount: configuration.groupThreads ?? max(1, ProcessFigures.processorCount / 2),
             clock: clock,
             logger: logger
@@ -58,12 +59,6 @@ struct NodeBase: Sendable {
         self.logger = logger
         blame = CrashBlame(file: crashFile) { groups.post($0, $1) }
         damages = DamageWatch(logger: logger) { groups.post($0, .damageFound($1)) }
-        chunks = ChunkStore(folder, logger: logger)
-        jobLogs = JobLogShelf(
-            folder: "\(folder.path)/job-logs",
-            retention: configuration.historyRetention,
-            room: configuration.jobLogBytes
-        )
         log = try Self.openLog(folder, onFailure: configuration.onFailure)
     }
 

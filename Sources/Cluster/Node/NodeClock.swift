@@ -1,21 +1,21 @@
 import Foundation
 import Glibc
-import Identifiers
+package import Identifiers
 import Synchronization
 
 /// Time for a leader: the wall clock at the start, moved on by the monotonic clock, so that it never jumps.
-struct NodeClock: Sendable {
+package struct NodeClock: Sendable {
     /// Milliseconds from the start of the monotonic clock back to 1970.
     private let origin: Int64
     private let movement = ClockMovement()
 
     /// - Parameter ahead: milliseconds that the node takes its time to be ahead of the wall clock: where group time
     ///   once was driven ahead by a wrong clock, it goes on from there instead of standing still.
-    init(ahead: Int64 = 0) {
+    package init(ahead: Int64 = 0) {
         origin = NodeClock.milliseconds(CLOCK_REALTIME) - NodeClock.milliseconds(CLOCK_MONOTONIC) + ahead
     }
 
-    var now: WallTime { reading.time }
+    package var now: WallTime { reading.time }
 
     /// The time, and how many nanoseconds of its millisecond have passed.
     private var reading: (time: WallTime, nanoseconds: Int64) {
@@ -51,7 +51,7 @@ struct NodeClock: Sendable {
     func sleep(until time: WallTime) async throws { try await Task.sleep(for: .milliseconds(time - now)) }
 
     /// The wall clock at this moment: it may jump.
-    static var wall: WallTime { WallTime(milliseconds(CLOCK_REALTIME)) }
+    package static var wall: WallTime { WallTime(milliseconds(CLOCK_REALTIME)) }
 
     private static func milliseconds(_ clock: clockid_t) -> Int64 { nanoseconds(clock) / 1_000_000 }
 
@@ -68,7 +68,7 @@ private final class ClockMovement: Sendable {
 }
 
 /// Runs a closure on a thread of its own, which tools of the operating system show under this name of at most 15 bytes.
-func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
+package func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
     let thread = Thread {
         Thread.current.name = name
         body()
@@ -77,7 +77,7 @@ func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
 }
 
 /// Runs blocking work on a new thread. A disk that hangs must not take a thread from a shared pool.
-func offload<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+package func offload<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
         startThread("file-work") { continuation.resume(with: Result { try work() }) }
     }
@@ -85,7 +85,7 @@ func offload<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) as
 
 extension Duration {
     /// In whole milliseconds; very much for what does not fit.
-    var milliseconds: Int64 {
+    package var milliseconds: Int64 {
         let (seconds, attoseconds) = components
         let (product, isOverflow) = seconds.multipliedReportingOverflow(by: 1_000)
         return isOverflow ? Int64.max / 4 : product + attoseconds / 1_000_000_000_000_000

@@ -1,26 +1,29 @@
-import Identifiers
+package import Identifiers
+import InstanceRecords
 import Logging
-import ProcessEngine
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// The groups of a node: their mailboxes, and what others may see of their replicas.
-struct NodeGroups: Sendable {
+package struct NodeGroups: Sendable {
     /// Has the members, the definitions and whatever belongs to all.
-    let cluster: GroupRunner
+    package let cluster: GroupRunner
     /// One for every group that there may ever be, by number, so that finding one takes no lock. One without a replica
     /// is a desk that passes requests on, and has no thread.
-    let possible: [GroupRunner]
+    package let possible: [GroupRunner]
     let placement: KnownPlacement
     /// Nil for a node that is alone.
     let sites: SiteDirectory?
     let threads: GroupThreads
+    let coordinator: any GroupCoordinator
 
     /// - Parameter link: nil for a node that is alone.
     init(
         _ placement: KnownPlacement,
         node: NodeID,
         link: ClusterLink?,
+        coordinator: any GroupCoordinator,
         threadCount: Int = 1,
         clock: NodeClock,
         logger: Logger
@@ -31,21 +34,22 @@ struct NodeGroups: Sendable {
         }
         cluster = possible[Int(EngineGroups.cluster.rawValue)]
         self.placement = placement
+        self.coordinator = coordinator
         sites = link?.sites
     }
 
     /// The cluster's groups, on this node or not, in the order of their numbers, which begin with 0 and leave none out.
     var all: [GroupRunner] { Array(possible[...placement.visibleCount]) }
     /// Those of them that have the instances; at least one.
-    var instances: [GroupRunner] { Array(possible[1...placement.visibleCount]) }
+    package var instances: [GroupRunner] { Array(possible[1...placement.visibleCount]) }
     /// Those of them that this node serves from a replica of its own.
-    var served: [GroupRunner] { all.filter { $0.isHosted && !$0.isElsewhere } }
+    package var served: [GroupRunner] { all.filter { $0.isHosted && !$0.isElsewhere } }
     /// All that a replica runs of, also one that is still coming or about to go.
-    var hosted: [GroupRunner] { possible[...threads.highestGroup].filter(\.isHosted) }
+    package var hosted: [GroupRunner] { possible[...threads.highestGroup].filter(\.isHosted) }
     /// With more groups than this, what each does by itself has to be rationed.
     private static let few = 32
     static func areMany(_ count: Int) -> Bool { count > few }
-    var areMany: Bool { placement.hasManyGroups }
+    package var areMany: Bool { placement.hasManyGroups }
 
     /// All that somebody may wait for.
     var inUse: [GroupRunner] {
@@ -53,7 +57,7 @@ struct NodeGroups: Sendable {
         return possible[...max(visible, threads.highestGroup)].filter { $0.isHosted || $0.group.rawValue <= visible }
     }
 
-    subscript(group: GroupID) -> GroupRunner? {
+    package subscript(group: GroupID) -> GroupRunner? {
         possible.indices.contains(Int(group.rawValue)) ? possible[Int(group.rawValue)] : nil
     }
 
@@ -67,5 +71,5 @@ struct NodeGroups: Sendable {
     func post(_ group: GroupID, _ input: ReplicaInput) { self[group]?.post(input) }
 
     /// What is to be seen of each that is served here, in the order of their numbers.
-    var views: [(group: GroupID, view: GroupView)] { served.map { ($0.group, $0.view.withLock { $0 }) } }
+    package var views: [(group: GroupID, view: GroupView)] { served.map { ($0.group, $0.view.withLock { $0 }) } }
 }

@@ -1,10 +1,9 @@
 import Identifiers
-import InstalledModules
-import ProcessEngine
 import ReplicaCore
+import StateMachine
 
 /// The node's figures in the Prometheus text format (version 0.0.4).
-enum NodeMetrics {
+package enum NodeMetrics {
     private struct Metric: Sendable {
         var name: String
         var kind: String
@@ -87,14 +86,15 @@ enum NodeMetrics {
         },
     ]
 
-    private static let perGroup =
+    private static func perGroup(_ catalogue: Catalogue) -> [Metric] {
         own
-        + Catalogue.installed.metrics.map { metric in
-            Metric(name: metric.name, kind: "counter", help: metric.help) { $0.statistics.counts[metric.counter] }
-        }
+            + catalogue.metrics.map { metric in
+                Metric(name: metric.name, kind: "counter", help: metric.help) { $0.statistics.counts[metric.counter] }
+            }
+    }
 
     /// One gauge. Labels come with their braces.
-    static func gauge(_ name: String, help: String, _ samples: [(labels: String, value: String)]) -> String {
+    package static func gauge(_ name: String, help: String, _ samples: [(labels: String, value: String)]) -> String {
         "# HELP \(name) \(help)\n# TYPE \(name) gauge\n" + samples.map { "\(name)\($0.labels) \($0.value)\n" }.joined()
     }
 
@@ -113,12 +113,13 @@ enum NodeMetrics {
     }
 
     static func text(
+        catalogue: Catalogue,
         groups: [(group: GroupID, snapshot: GroupView)],
         lags: [(group: GroupID, lag: ReplicaLag)],
         space: (available: UInt64, total: UInt64)?
     ) -> String {
         var lines: [String] = []
-        for metric in perGroup {
+        for metric in perGroup(catalogue) {
             lines.append("# HELP \(metric.name) \(metric.help)")
             lines.append("# TYPE \(metric.name) \(metric.kind)")
             for (group, snapshot) in groups {

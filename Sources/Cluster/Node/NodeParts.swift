@@ -1,11 +1,12 @@
 import Gateway
 import Identifiers
+import InstanceRecords
 import Logging
 import NIOPosix
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 
@@ -18,10 +19,9 @@ struct NodeParts: Sendable {
     let ticker: RequestTicker
     /// Nil for a node that is alone.
     private let placement: PlacementWatch?
-    let timeWatch: TimeWatch
+    let context: NodeContext
+    let services: [any NodeService]
     let scan: FileScan
-    let monitor: HealthRunner
-    let sensors: HealthSensors
     private let hostWatch: HostWatch
 
     /// Opens everything and starts all threads. When this fails nothing holds the folder any more: whoever calls may
@@ -63,9 +63,18 @@ struct NodeParts: Sendable {
         let sources = opened.map { ($0.group, $0.source) }
         let files = GroupFiles(Dictionary(uniqueKeysWithValues: sources), damages: base.damages)
         let right = LeadershipRight(runners: groups.possible, isClockKnown: settings == nil)
-        let monitor = try HealthRunner(base, right: right)
-        let cluster = try settings.map { try ClusterParts($0, base, files, right, monitor) }
-        let connections = Self.connections(base, cluster, right)
+        let (timeWatch, hostWatch) = Self.watches(base.configuration, folder, base.clock, groups.possible, right, logger)
+        let context = NodeContext(
+            commands: NodeCommands(groups: groups, node: base.node, clock: base.clock),
+            vitals: NodeVitals(certificates: settings?.certificates, clock: base.clock),
+            base: base,
+            files: files,
+            right: right,
+            timeWatch: timeWatch
+        )
+        let services = try base.configuration.installation.features.compactMap { try $0.nodeService(on: context) }
+        let cluster = try settings.map { try ClusterParts($0, context, services) }
+        let connections = Self.connections(base, cluster, right, services)
         ticker.start()
         let replicas = Array(zip(runners, opened))
         try mapGroups(replicas) { [snapshots = cluster?.snapshots] in
@@ -77,7 +86,9 @@ struct NodeParts: Sendable {
         self.files = files
         self.cluster = cluster
         self.ticker = ticker
-        self.monitor = monitor
+        self.context = context
+        self.services = services
+        self.hostWatch = hostWatch
         placement = cluster.map {
             PlacementWatch(base, keeper: ReplicaKeeper(base, starter, files, $0, connections, right))
         }
@@ -87,10 +98,8 @@ struct NodeParts: Sendable {
         }
         base.queryThreads.start()
         undo.add { base.queryThreads.shutdownGracefully { _ in } }
-        (timeWatch, hostWatch) = Self.watches(base.configuration, folder, base.clock, groups.possible, right, logger)
         let pace = FileScan.Pace(secondsBetweenPasses: base.configuration.scanInterval)
         scan = FileScan(log: base.log, sources: { files.all }, damages: base.damages, logger: logger, pace: pace)
-        sensors = HealthSensors(base, files: files, timeWatch: timeWatch, certificates: settings?.certificates)
     }
 
     /// Once everything is open.
@@ -108,15 +117,15 @@ struct NodeParts: Sendable {
         for runner in base.groups.instances { files.tellDamages(of: runner.group) }
         scan.start()
         if let placement { Task { await placement.run() } }
-        sensors.start()
-        monitor.start(sensors)
+        for service in services { service.start() }
     }
+
+    var replicaAccess: ReplicaAccess { ReplicaAccess(base: base, files: files, services: services.registered) }
 
     /// Ends everything in order: no more commands, the batch in work, the history, the links, the files.
     func stop() async {
         await placement?.stop()
-        monitor.stop()
-        sensors.stop()
+        for service in services { service.stop() }
         scan.stop()
         cluster?.health.stop()
         hostWatch.stop()
@@ -134,7 +143,8 @@ struct NodeParts: Sendable {
     private static func connections(
         _ base: NodeBase,
         _ cluster: ClusterParts?,
-        _ right: LeadershipRight
+        _ right: LeadershipRight,
+        _ services: [any NodeService]
     ) -> GroupConnections {
         GroupConnections(
             send: { cluster?.link.send($0) },
@@ -154,6 +164,8 @@ struct NodeParts: Sendable {
             sightChanged: { base.reports?.hurry() },
             briefing: base.briefing,
             placement: base.groups.placement,
+            coordinator: base.groups.coordinator,
+            observers: { group in services.compactMap { $0.observer(of: group) } },
             damages: base.damages,
             fail: base.configuration.onFailure
         )

@@ -1,14 +1,14 @@
 import ClusterTransport
 import Identifiers
-import Outcomes
-import ProcessEngine
+package import Outcomes
 import RaftCore
-import ReplicaCore
+package import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Where those wait who want something of a group. `Requests` decides; this knows who they are, and does what it says.
 /// Nobody holds the desk while a disk is at work.
-final class RequestDesk: Sendable {
+package final class RequestDesk: Sendable {
     private typealias Caller = Requests.Caller
 
     private enum Waiter {
@@ -68,7 +68,7 @@ final class RequestDesk: Sendable {
     // MARK: Callers
 
     /// Has the leader do something, wherever it is. A task that is cancelled waits no more.
-    func ask(
+    package func ask(
         _ errand: Errand,
         key: String? = nil,
         waits: Duration? = nil,
@@ -97,7 +97,7 @@ final class RequestDesk: Sendable {
     ///
     /// - Parameter source: what is going to be read.
     /// - Returns: false when that was not confirmed in time.
-    func passReadBarrier(_ source: ReadSource = .saved, timeout: Duration) async -> Bool {
+    package func passReadBarrier(_ source: ReadSource = .saved, timeout: Duration) async -> Bool {
         let caller = newCaller()
         return await withCheckedContinuation { continuation in
             take(.read(caller, source, timeout: timeout.milliseconds), from: (caller, .reader(continuation)))
@@ -190,9 +190,9 @@ final class RequestDesk: Sendable {
         let payload = ForwardedRequest.errand(group: group, errand).encoded()
         link.ask(payload, of: node, timeout: timeout, as: ticket) { result in
             guard case .success(let bytes) = result, bytes.count > Self.largeAnswer else {
-                return finish(ForwardedAnswer.outcome(result, of: node))
+                return finish(ForwardedAnswer.outcome(result, of: node, by: link.catalogue))
             }
-            Task { finish(ForwardedAnswer.outcome(result, of: node)) }
+            Task { finish(ForwardedAnswer.outcome(result, of: node, by: link.catalogue)) }
         }
     }
 }

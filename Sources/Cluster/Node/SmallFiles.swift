@@ -1,9 +1,10 @@
+import Foundation
 import Glibc
 
 /// The small files of a data folder: read whole, written so that they are there in full or not at all.
 extension DataFolder {
     /// The bytes of a small file; nil if there is none.
-    static func readFile(_ path: String, limit: Int) throws -> [UInt8]? {
+    package static func readFile(_ path: String, limit: Int) throws -> [UInt8]? {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else {
             if errno == ENOENT || errno == ENOTDIR { return nil }
@@ -58,12 +59,20 @@ extension DataFolder {
     }
 
     /// Makes durable what a folder lists.
-    static func syncFolder(_ path: String) -> Bool {
+    package static func syncFolder(_ path: String) -> Bool {
         let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { return false }
         defer { close(descriptor) }
         return fsync(descriptor) == 0
     }
 
-    static func lastError() -> String { String(cString: strerror(errno)) }
+    /// The sorted names in a folder.
+    package static func names(in directory: String) throws -> [String] {
+        guard access("\(directory)/.", R_OK) == 0 else {
+            throw NodeFailure("Expected a folder at '\(directory)', but got: \(DataFolder.lastError())")
+        }
+        return try FileManager.default.contentsOfDirectory(atPath: directory).sorted()
+    }
+
+    package static func lastError() -> String { String(cString: strerror(errno)) }
 }

@@ -2,13 +2,15 @@ import Synchronization
 import Waiting
 
 /// Tells a thread that works now and then that it is to end, and lets it rest until then.
-final class StopSignal: Sendable {
+package final class StopSignal: Sendable {
     private let stopped = Mutex(false)
     private let condition = MonotonicCondition()
 
-    var isStopping: Bool { stopped.withLock { $0 } }
+    package init() {}
 
-    func stop() {
+    package var isStopping: Bool { stopped.withLock { $0 } }
+
+    package func stop() {
         condition.lock()
         stopped.withLock { $0 = true }
         condition.broadcast()
@@ -18,7 +20,7 @@ final class StopSignal: Sendable {
     /// Waits, or returns at once when the thread is to end.
     ///
     /// - Returns: false when the thread is to end.
-    func rest(seconds: Double) -> Bool {
+    package func rest(seconds: Double) -> Bool {
         let end = MonotonicCondition.deadline(after: seconds)
         condition.lock()
         defer { condition.unlock() }

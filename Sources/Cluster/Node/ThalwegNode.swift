@@ -1,23 +1,18 @@
 import ClusterTransport
+package import Gateway
 package import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 
 /// A running node: its parts, and the ways in.
 package final class ThalwegNode: Sendable {
-    package let commands: NodeCommands
-    package let queries: NodeQueries
-    package let blobs: NodeBlobs
-    package let changes: NodeChanges
-    package let inspection: NodeInspection
-    package let status: NodeStatus
-    package let health: NodeHealth
-    package let identities: NodeIdentities
-    package let administration: NodeAdministration
+    /// The node's gateways and those of its features, each under its protocol.
+    package let services: Services
+    private let administration: NodeAdministration
     private let parts: NodeParts
     /// What the node does in the background.
     private let tasks: [Task<Void, Never>]
@@ -30,18 +25,11 @@ package final class ThalwegNode: Sendable {
         let base = parts.base
         self.parts = parts
         self.logger = logger
-        health = NodeHealth(runner: parts.monitor, sensors: parts.sensors, groups: base.groups)
-        let access = ReplicaAccess(base: base, files: parts.files)
-        let backups = configuration.backups.map { BackupService($0, access: access) }
+        let context = parts.context
+        let backups = configuration.backups.map { BackupService($0, access: parts.replicaAccess) }
         backups?.start()
-        if let backups { parts.sensors.watch(backups) }
-        identities = NodeIdentities(runner: base.groups.cluster, node: base.node, link: base.link)
-        commands = NodeCommands(groups: base.groups, node: base.node, clock: base.clock)
-        queries = NodeQueries(placed: PlacedQueries(base: base))
-        blobs = NodeBlobs(exchange: ChunkExchange(base: base), commands: commands)
-        changes = parts.cluster?.changes ?? NodeChanges(base)
-        inspection = NodeInspection(base, monitor: parts.monitor)
-        status = NodeStatus(
+        if let backups { context.vitals.watch(backups) }
+        let status = NodeStatus(
             configuration: configuration,
             folder: base.folder,
             port: port,
@@ -51,8 +39,9 @@ package final class ThalwegNode: Sendable {
             damages: base.damages,
             backups: backups,
             scan: parts.scan,
-            timeWatch: parts.timeWatch,
-            queries: queries.placed
+            timeWatch: context.timeWatch,
+            queries: context.queries.placed,
+            services: parts.services
         )
         administration = NodeAdministration(
             node: base.node,
@@ -66,19 +55,22 @@ package final class ThalwegNode: Sendable {
                 link: base.link,
                 own: base.comparisonAnswers
             ),
-            chunks: blobs.exchange
+            services: parts.services
         )
-        tasks = Self.startTasks(base, parts.cluster?.settings, administration)
+        var services = parts.services.registered
+        services[(any CommandGateway).self] = context.commands
+        services[(any QueryGateway).self] = context.queries
+        services[(any StatusGateway).self] = status
+        services[(any ClusterAdministration).self] = administration
+        services[(any InspectionGateway).self] = NodeInspection(context: context)
+        self.services = services
+        tasks = Self.startTasks(parts, administration)
     }
 
-    private static func startTasks(
-        _ base: NodeBase,
-        _ settings: ClusterSettings?,
-        _ administration: NodeAdministration
-    ) -> [Task<Void, Never>] {
-        let keeper = ChunkKeeper(exchange: ChunkExchange(base: base))
-        let own = [Task { await keeper.run() }, Task { await keeper.scan() }]
-        guard let link = base.link, let settings else { return own }
+    private static func startTasks(_ parts: NodeParts, _ administration: NodeAdministration) -> [Task<Void, Never>] {
+        let base = parts.base
+        let own = parts.services.map { service in Task { await service.run() } }
+        guard let link = base.link, let settings = parts.cluster?.settings else { return own }
         return own + [
             Task { await ClusterOpening.announce(settings, administration) },
             Task { await link.sites.run(link: link, folder: base.folder.path) },
@@ -150,15 +142,15 @@ package final class ThalwegNode: Sendable {
         do {
             try cluster.checkCertificate()
             try cluster.link.reloadCertificates()
-            parts.sensors.readCertificates()
+            parts.context.vitals.readCertificates()
             logger.notice("the certificates were read anew")
         } catch {
             logger.error("the certificates cannot be used; the present ones stay", metadata: ["error": "\(error)"])
         }
     }
 
-    /// Reads the settings for alarms again; if they cannot be used, the present ones stay.
-    package func reloadAlarmSettings() { parts.monitor.reloadSettings() }
+    /// Has the features read their files of settings again.
+    package func reloadServices() { for service in parts.services { service.reload() } }
 
     /// Hands the groups that this node leads to others, and waits for that a little.
     package func handOver() async {

@@ -1,6 +1,7 @@
-import InstalledModules
-import ProcessEngine
+import FeatureKit
+package import Node
 import Records
+import StateMachine
 
 /// Stands for what the next release will bring. Nothing emits it.
 private struct FutureEvent: EventKind, FieldCoded {
@@ -13,12 +14,11 @@ private struct FutureEvent: EventKind, FieldCoded {
     func apply(to state: any GroupState) throws {}
 }
 
-extension NodeConfiguration {
-    private static let nextRelease = Catalogue(
-        Catalogue.installed.modules.dropFirst()
-            + [Module("next-release", eventNumbers: 5_000...5_000, events: [FutureEvent.self])]
-    )
+private struct NextRelease: NodeFeature {
+    let module: Module? = Module("next-release", eventNumbers: 5_000...5_000, events: [FutureEvent.self])
+}
 
-    /// What the node's groups know, and so which feature level it supports.
-    var catalogue: Catalogue { actsAsNextRelease ? Self.nextRelease : .installed }
+extension Installation {
+    /// For drills: supports one feature level more than this release does.
+    package static let nextRelease = Installation(installedFeatures.map { $0 as any NodeFeature } + [NextRelease()])
 }

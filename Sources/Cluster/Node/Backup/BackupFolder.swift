@@ -9,7 +9,7 @@ import Identifiers
 /// manifest            written last
 /// <group>/            the group's snapshot: state.db and history-*.db
 /// log/00000001 ...    the archived log
-/// objects/            the content of large objects: see `ChunkFolder`
+/// objects/ ...        the files of features: see `BackupContent`
 /// ```
 struct BackupFolder: Sendable {
     static let manifestName = "manifest"
@@ -35,7 +35,7 @@ struct BackupFolder: Sendable {
     }
 
     func lastChunkNumber() throws -> Int64 {
-        max(1, manifest.chunkCount, try Self.names(in: "\(path)/log").compactMap { Int64($0) }.max() ?? 0)
+        max(1, manifest.chunkCount, try DataFolder.names(in: "\(path)/log").compactMap { Int64($0) }.max() ?? 0)
     }
 
     func chunk(_ number: Int64) throws -> LogChunk {
@@ -55,16 +55,9 @@ struct BackupFolder: Sendable {
         do { return try decode(bytes) } catch { throw NodeFailure("\(error) (in '\(path)')") }
     }
 
-    static func names(in directory: String) throws -> [String] {
-        guard access("\(directory)/.", R_OK) == 0 else {
-            throw NodeFailure("Expected a folder at '\(directory)', but got: \(DataFolder.lastError())")
-        }
-        return try FileManager.default.contentsOfDirectory(atPath: directory).sorted()
-    }
-
     /// The backup at a path, or all that are in it, oldest first; and why any others cannot be read.
     static func all(at path: String) throws -> (sound: [BackupFolder], faults: [String]) {
-        let names = try names(in: path)
+        let names = try DataFolder.names(in: path)
         if names.contains(manifestName) { return ([try BackupFolder(path: path)], []) }
         var (sound, faults) = ([BackupFolder](), [String]())
         for name in names where name.wholeMatch(of: /[0-9T.]+Z-node[0-9]+/) != nil {

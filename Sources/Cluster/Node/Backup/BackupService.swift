@@ -201,7 +201,7 @@ final class BackupService: Sendable {
                 next: try backup.chunk(backup.lastChunkNumber()).successor
             )
             let pace = CopyPace(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder)
-            archive.objects = ChunkBackup(access.base, folder: backup.path, pace: pace)
+            archive.content = ContentBackup(access, folder: backup.path, pace: pace)
             return archive
         } catch {
             throw LogArchive.Broken(description: "\(error)")

@@ -1,6 +1,5 @@
 import BackupCore
 import Identifiers
-import Objects
 import StateStore
 import Synchronization
 
@@ -27,8 +26,9 @@ struct BackupWriter: Sendable {
         manifest.version = base.configuration.version
 
         // What is deleted while the copy goes on must not be collected before its turn.
-        base.chunks.pins.withLock { $0.holdAll(true) }
-        defer { base.chunks.pins.withLock { $0.holdAll(false) } }
+        let held = ContentBackup(access, folder: folder, pace: pace)
+        held.hold(true)
+        defer { held.hold(false) }
         let sources = try await findSources(reader: manifest.id)
         try await offload { try DataFolder.makeFolder("\(folder)/log") }
         let first = LogChunk(backup: manifest.id, number: 1, time: 0, runs: sources.map(\.run))
@@ -49,9 +49,9 @@ struct BackupWriter: Sendable {
         manifest.time = archive.next.time
         manifest.chunkCount = archive.next.number - 1
 
-        // A recovery takes the chunks straight from the survivors.
-        var chunks = survivors == nil ? ChunkBackup(base, folder: folder, pace: pace) : nil
-        let blobs = try await chunks?.list() ?? []
+        // A recovery takes the features' files straight from the survivors.
+        var content = survivors == nil ? held : nil
+        try await content?.list()
 
         func copyPinned() async throws {
             for (group, snapshot) in pins {
@@ -59,11 +59,11 @@ struct BackupWriter: Sendable {
                     try snapshot.copy(pace: { try pace.copied($0, into: path(of: group)) })
                 }
             }
-            try await chunks?.copy(blobs)
+            try await content?.copy()
         }
         if isExtended { try await following(&archive, copyPinned) } else { try await copyPinned() }
-        if isExtended { try await chunks?.catchUp() }
-        manifest.byteCount = chunks?.byteCount ?? 0
+        if isExtended { try await content?.catchUp() }
+        manifest.byteCount = content?.byteCount ?? 0
         for copy in sources.compactMap({ copies[$0.run.group] }) {
             manifest.snapshots.append(try copy.encoded())
             manifest.byteCount += Int64(copy.totalBytes)

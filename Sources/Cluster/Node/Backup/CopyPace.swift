@@ -2,7 +2,7 @@ import Glibc
 import Synchronization
 
 /// Keeps a backup from taking the disk away from the node: limits its rate and syncs as it goes.
-final class CopyPace: Sendable {
+package final class CopyPace: Sendable {
     /// More unsynced bytes than this would hold up the next sync of the log.
     private static let stepBytes = 4 << 20
 
@@ -27,7 +27,7 @@ final class CopyPace: Sendable {
     }
 
     /// Called after each piece. Blocks.
-    func copied(_ count: Int, into folder: String) throws {
+    package func copied(_ count: Int, into folder: String) throws {
         let (bytes, start) = step.withLock { step in
             step.bytes += count
             return step
@@ -45,7 +45,7 @@ final class CopyPace: Sendable {
 
 extension DataFolder {
     /// Backups that share the data's file system give up well before the node would have to refuse commands.
-    func checkReserve(writingTo folder: String) throws {
+    package func checkReserve(writingTo folder: String) throws {
         var (own, other) = (stat(), stat())
         guard stat(path, &own) == 0, stat(folder, &other) == 0, own.st_dev == other.st_dev, let space = space(),
             space.available < min(1 << 30, space.total / 4)

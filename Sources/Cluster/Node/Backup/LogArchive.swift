@@ -16,8 +16,8 @@ struct LogArchive: Sendable {
     /// For a recovery, the node to read each group from. Its log counts to the end, committed or not.
     let survivors: [GroupID: NodeID]?
 
-    /// Nil where whoever archives sees to the chunks of objects.
-    var objects: ChunkBackup?
+    /// Nil where whoever archives copies the features' files.
+    var content: ContentBackup?
 
     init(_ access: ReplicaAccess, folder: String, next: LogChunk, survivors: [GroupID: NodeID]? = nil) {
         self.access = access
@@ -53,7 +53,7 @@ struct LogArchive: Sendable {
 
         // Before the entries that name them. A failure must not hold up the log, so it is told afterwards.
         var failure: (any Error)?
-        do { if unconfirmed == nil { try await objects?.catchUp() } } catch { failure = error }
+        do { if unconfirmed == nil { try await content?.catchUp() } } catch { failure = error }
 
         var (chunk, bytes) = (next, 0)
         for (place, (node, excerpt)) in sources.enumerated() {

@@ -41,12 +41,12 @@ package struct Recovery: Sendable {
         guard !DataFolder.isLocked(survivor.dataFolder) else {
             throw NodeFailure("Expected a stopped survivor, but a server uses '\(survivor.dataFolder)'; stop it first")
         }
-        let target = try RestoreTarget(path: data)
+        let target = try RestoreTarget(path: data, survivor.installation)
         defer { target.discard() }
         progress("opening the survivor")
         let parts = try NodeParts(survivor, logger: logger)
         do {
-            let report = try await recover(ReplicaAccess(base: parts.base, files: parts.files), target, confirm)
+            let report = try await recover(parts.replicaAccess, target, confirm)
             await parts.stop()
             return report
         } catch {
@@ -82,13 +82,13 @@ package struct Recovery: Sendable {
 
         return try await offload {
             let backup = try BackupFolder(path: salvage)
-            let chunks = ChunkRestore(from: ChunkExchange(base: access.base))
             let restored = try RollForward(
                 backup,
                 until: nil,
                 for: .salvage,
                 into: data,
-                chunks: chunks,
+                with: survivor.installation,
+                content: .survivors(access.services),
                 progress: progress
             )
             try FileManager.default.removeItem(atPath: salvage)

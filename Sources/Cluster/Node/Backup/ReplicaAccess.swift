@@ -1,12 +1,13 @@
 import BackupCore
 import ClusterTransport
 import Foundation
+import Gateway
 import Identifiers
 import NIOPosix
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 
@@ -16,6 +17,8 @@ struct ReplicaAccess: Sendable {
 
     let base: NodeBase
     let files: GroupFiles
+    /// Those of the features, for their own files.
+    var services = Services()
 
     /// This node, then those that it is connected to.
     var nodes: [NodeID] { [base.node] + (base.link?.reach.connected.sorted() ?? []) }

@@ -27,10 +27,10 @@ package enum Restore {
     }
 
     /// Restores into a temporary folder within `scratch`, and removes that again.
-    package static func verify(_ path: String, scratch: String, progress: @escaping Progress) throws -> [UInt8] {
+    package static func verify(_ path: String, scratch: String, with installation: Installation, progress: @escaping Progress) throws -> [UInt8] {
         let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         defer { try? FileManager.default.removeItem(atPath: data) }
-        var report = try restore(path, until: nil, for: .verify, into: data, as: nil, progress)
+        var report = try restore(path, until: nil, for: .verify, into: data, as: nil, installation, progress)
         for name in ["data", "clusterId", "nodeId"] { _ = report.remove(name) }
         return JSONValue.object(report).serialized()
     }
@@ -46,10 +46,11 @@ package enum Restore {
         until: Int64?,
         into data: String,
         as founder: ClusterSettings?,
+        with installation: Installation,
         progress: @escaping Progress
     ) throws -> [UInt8] {
         let time = until.map { WallTime($0) }
-        let report = try restore(path, until: time, for: .restore, into: data, as: founder, progress)
+        let report = try restore(path, until: time, for: .restore, into: data, as: founder, installation, progress)
         return JSONValue.object(report).serialized()
     }
 
@@ -59,13 +60,14 @@ package enum Restore {
         for purpose: RollForward.Purpose,
         into data: String,
         as founder: ClusterSettings?,
+        _ installation: Installation,
         _ progress: @escaping Progress
     ) throws -> JSONObject {
         let backup = try BackupFolder.choose(at: path, until: until)
         try check(founder, replaces: backup.manifest.clusterID)
-        let target = try RestoreTarget(path: data)
+        let target = try RestoreTarget(path: data, installation)
         defer { target.discard() }
-        let restored = try RollForward(backup, until: until, for: purpose, into: data, progress: progress)
+        let restored = try RollForward(backup, until: until, for: purpose, into: data, with: installation, progress: progress)
         var report = restored.report
         report.set("backup", .string(backup.path))
         progress("saving")

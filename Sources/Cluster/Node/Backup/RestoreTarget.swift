@@ -10,14 +10,14 @@ import ReplicaCore
 final class RestoreTarget: Sendable {
     /// Present while a restore is unfinished. Only then may the folder's content be thrown away.
     static let markerName = "restoring"
-    private static let ownNames = [
-        "state", "history", "log", "salvage", "format", "groups", "cluster", ChunkFolder.name,
-    ]
+    private static let ownNames = ["state", "history", "log", "salvage", "format", "groups", "cluster"]
 
     let path: String
     private let lock: Int32
+    private let contentNames: [String]
 
-    init(path: String) throws {
+    init(path: String, _ installation: Installation) throws {
+        contentNames = installation.backupContents.map(\.folderName)
         try Self.checkEmpty(path)
         try DataFolder.makeFolder(path)
         self.path = path
@@ -33,7 +33,7 @@ final class RestoreTarget: Sendable {
 
     private static func checkEmpty(_ path: String) throws {
         guard access(path, F_OK) == 0 else { return }
-        let names = try BackupFolder.names(in: path).filter { $0 != "lost+found" && $0 != "lock" }
+        let names = try DataFolder.names(in: path).filter { $0 != "lost+found" && $0 != "lock" }
         guard let name = names.first, DataFolder.isFormatted(path) || !names.contains(markerName) else { return }
         throw NodeFailure(
             "Expected a new or empty data folder, but '\(path)' contains '\(name)'; nothing is ever overwritten, so "
@@ -53,7 +53,7 @@ final class RestoreTarget: Sendable {
     /// Frees the space of an unfinished restore. The marker stays, so that no empty server starts here by mistake.
     func discard() {
         guard !DataFolder.isFormatted(path) else { return }
-        for name in Self.ownNames { try? FileManager.default.removeItem(atPath: "\(path)/\(name)") }
+        for name in Self.ownNames + contentNames { try? FileManager.default.removeItem(atPath: "\(path)/\(name)") }
     }
 
     /// Makes the folder that of a single server, or of the first node of a new cluster.

@@ -1,12 +1,12 @@
 import BackupCore
+import ClusterState
 import Dispatch
 import Identifiers
-import InstalledModules
-import ProcessEngine
 import RaftCore
 import RaftLog
 import Records
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 
@@ -26,11 +26,13 @@ final class RestoredGroup {
     /// Counts the snapshot's own digest, too, if its rows were summed up.
     private(set) var comparedDigests: Int
     private let archiver: HistoryArchiver?
-    private let replay = EntryReplay(catalogue: .installed)
+    private let replay: EntryReplay
+    private let coordinator: any GroupCoordinator
 
     /// Copies a snapshot and checks its files against their hashes.
-    init(_ snapshot: SnapshotManifest, from source: String, for purpose: RollForward.Purpose, into data: String) throws
-    {
+    init(_ snapshot: SnapshotManifest, from source: String, for purpose: RollForward.Purpose, into data: String, with installation: Installation) throws {
+        replay = EntryReplay(catalogue: installation.catalogue)
+        coordinator = installation.coordinator
         group = snapshot.group
         let historyPath = group == .cluster ? nil : "\(data)/history"
         let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group, schema: .installed)
@@ -86,28 +88,13 @@ final class RestoredGroup {
 
     /// Tells the cut how far the state is with its transfers.
     func noteLinks(in cut: inout ConsistentCut) throws {
-        let index = position.appliedIndex
-        for record in try state.rows(GroupLinkRecord.self).scan(limit: .max) {
-            var acknowledged = record.lastSent
-            while try state.outboxRecord(targetGroup: record.group, sequence: acknowledged) != nil { acknowledged -= 1 }
-            cut.note(.sent, record.lastSent, on: .init(from: group, to: record.group), at: index)
-            cut.note(.acknowledged, acknowledged, on: .init(from: group, to: record.group), at: index)
-            cut.note(.received, record.lastReceived, on: .init(from: record.group, to: group), at: index)
-        }
+        try coordinator.noteLinks(of: group, state: state, at: position.appliedIndex, in: &cut)
     }
 
     /// Tells the cut about the transfers in an entry.
     func noteTransfers(of entry: LogEntry, in cut: inout ConsistentCut) throws {
         guard entry.index > position.appliedIndex, !voided.contains(entry.index) else { return }
-        try replay.visitEvents(of: entry) { event in
-            if let row = event.as(TransferQueued.self)?.row {
-                cut.note(.sent, row.sequence, on: .init(from: group, to: row.targetGroup), at: entry.index)
-            } else if let event = event.as(TransferReceived.self) {
-                cut.note(.received, event.sequence, on: .init(from: event.sourceGroup, to: group), at: entry.index)
-            } else if let event = event.as(TransferAcknowledged.self) {
-                cut.note(.acknowledged, event.sequence, on: .init(from: group, to: event.targetGroup), at: entry.index)
-            }
-        }
+        try replay.visitEvents(of: entry) { coordinator.noteTransfer($0, of: group, at: entry.index, in: &cut) }
     }
 
     /// Skips the numbers of transfers that this group has lost, so that later ones are neither held up nor taken for

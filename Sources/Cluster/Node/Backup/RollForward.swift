@@ -1,11 +1,10 @@
 import BackupCore
 import Identifiers
-import InstalledModules
+import InstanceRecords
 import JSON
-import Objects
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import StateStore
 
 /// Installs a backup's snapshots in a new data folder and replays its log to a consistent cut. Blocks.
@@ -20,6 +19,7 @@ struct RollForward {
     }
 
     private let backup: BackupFolder
+    private let installation: Installation
     private let progress: Restore.Progress
     /// In ascending order.
     private(set) var groups: [RestoredGroup] = []
@@ -32,16 +32,18 @@ struct RollForward {
 
     /// - Parameters:
     ///   - until: nil for all of the archived log.
-    ///   - chunks: nil takes the content of objects from the backup.
+    ///   - content: nil takes the features' files from the backup.
     init(
         _ backup: BackupFolder,
         until: WallTime?,
         for purpose: Purpose,
         into data: String,
-        chunks: ChunkRestore? = nil,
+        with installation: Installation,
+        content: RestoreSource? = nil,
         progress: @escaping Restore.Progress
     ) throws {
         self.backup = backup
+        self.installation = installation
         self.progress = progress
         time = backup.manifest.time
         for snapshot in try backup.manifest.snapshots.map({ try SnapshotManifest(encoded: $0) }) {
@@ -53,7 +55,7 @@ struct RollForward {
             }
             progress("copying and checking group \(snapshot.group), \(snapshot.totalBytes >> 20) MiB")
             let source = "\(backup.path)/\(snapshot.group)"
-            groups.append(try RestoredGroup(snapshot, from: source, for: purpose, into: data))
+            groups.append(try RestoredGroup(snapshot, from: source, for: purpose, into: data, with: installation))
         }
         let bounds = try survey(until: until)
         var cut = ConsistentCut()
@@ -67,12 +69,9 @@ struct RollForward {
         self.gaps = gaps
         for gap in gaps { try close(gap, isAllowed: purpose == .salvage) }
         if !gaps.isEmpty { try repairSlots() }
-        for group in groups where group.group == ObjectUpkeep.home {
-            lostObjects = try (chunks ?? ChunkRestore(from: backup)).copy(
-                for: group.state,
-                into: data,
-                progress: progress
-            )
+        let states = Dictionary(groups.map { ($0.group, $0.state) }) { first, _ in first }
+        lostObjects = try installation.backupContents.flatMap {
+            try $0.restore(for: states, from: content ?? .backup(path: backup.path), into: data, progress: progress)
         }
         if purpose == .verify, let first = lostObjects.first {
             throw NodeFailure(
@@ -141,9 +140,8 @@ struct RollForward {
         if let missing = needed.first(where: { !groups.map(\.group).contains($0) }) {
             throw NodeFailure("Expected every group in '\(backup.path)', but group \(missing) is missing")
         }
-        let environment = EngineEnvironment(modelReader: BPMNModelReader(), timeZoneRules: SystemTimeZones())
         for group in groups {
-            _ = try GroupMachine(group: group.group, environment: environment).featureLevel(of: group.state)
+            _ = try installation.machine(of: group.group, for: nil).featureLevel(of: group.state)
         }
     }
 
@@ -166,7 +164,7 @@ struct RollForward {
             try group.state.begin()
             states[group.group] = group.state
         }
-        try SlotRepair.apply(to: states)
+        try installation.coordinator.repairSlots(in: states)
         for group in groups { group.state.keep() }
     }
 

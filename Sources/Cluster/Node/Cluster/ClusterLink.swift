@@ -1,14 +1,15 @@
-import ClusterTransport
+package import ClusterTransport
 import Gateway
-import Identifiers
+package import Identifiers
 import Logging
 import RaftCore
-import ReplicaCore
+package import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// What connects a node with the others: where they are, and the way to them. What comes from them goes to
 /// `PeerTraffic`.
-final class ClusterLink: Sendable {
+package final class ClusterLink: Sendable {
     private let transport = Mutex<ClusterTransport?>(nil)
     private let connected = Mutex<Set<NodeID>>([])
     /// Addresses by group, and those the node was given before it knew any group's members.
@@ -19,10 +20,13 @@ final class ClusterLink: Sendable {
     /// Which data folders the others have.
     private let directories: PeerDirectories
     let node: NodeID
+    /// Decodes the commands and answers that other nodes send.
+    let catalogue: Catalogue
     private let logger: Logger
 
     /// - Parameter seeds: where others are who know where the members are.
-    init(node: NodeID, directories: PeerDirectories, seeds: [NodeID: PeerAddress], logger: Logger) {
+    init(node: NodeID, directories: PeerDirectories, seeds: [NodeID: PeerAddress], catalogue: Catalogue, logger: Logger) {
+        self.catalogue = catalogue
         self.directories = directories
         self.addresses = Mutex(([:], seeds))
         self.node = node
@@ -30,13 +34,13 @@ final class ClusterLink: Sendable {
     }
 
     /// Knows where others are from the node's own settings.
-    convenience init(_ settings: ClusterSettings, node: NodeID, folder: DataFolder, logger: Logger) throws {
+    convenience init(_ settings: ClusterSettings, node: NodeID, folder: DataFolder, catalogue: Catalogue, logger: Logger) throws {
         var seeds: [NodeID: PeerAddress] = [:]
         for member in settings.members {
             seeds[NodeID(member.node)] = PeerAddress(host: member.address.host, port: UInt16(member.address.port))
         }
         let directories = try PeerDirectories(folder: folder.path, logger: logger)
-        self.init(node: node, directories: directories, seeds: seeds, logger: logger)
+        self.init(node: node, directories: directories, seeds: seeds, catalogue: catalogue, logger: logger)
     }
 
     /// Binds the node's address and starts to listen and to dial.
@@ -61,7 +65,7 @@ final class ClusterLink: Sendable {
     }
 
     /// Whom this node reaches.
-    var reach: MemberReach { MemberReach(node: node, connected: connected.withLock { $0 }) }
+    package var reach: MemberReach { MemberReach(node: node, connected: connected.withLock { $0 }) }
 
     // MARK: Addresses
 
@@ -108,7 +112,7 @@ final class ClusterLink: Sendable {
 
     func send(_ messages: [RaftMessage]) { transport.withLock { $0 }?.send(messages) }
 
-    func request(_ payload: [UInt8], to peer: NodeID, timeout: Duration) async throws -> [UInt8] {
+    package func request(_ payload: [UInt8], to peer: NodeID, timeout: Duration) async throws -> [UInt8] {
         guard let transport = transport.withLock({ $0 }) else {
             throw TransportError(.notSent, "the node is starting")
         }
@@ -116,7 +120,7 @@ final class ClusterLink: Sendable {
     }
 
     /// As `request`, for one who cannot wait: `finish` is called once, and must return at once.
-    func ask(
+    package func ask(
         _ payload: [UInt8],
         of peer: NodeID,
         timeout: Duration,
@@ -140,5 +144,5 @@ final class ClusterLink: Sendable {
     }
 
     /// The transport itself, for downloads.
-    var files: ClusterTransport? { transport.withLock { $0 } }
+    package var files: ClusterTransport? { transport.withLock { $0 } }
 }

@@ -1,7 +1,7 @@
 import Identifiers
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Keeps `CrashMarks`, and lets the nodes tell each other what has ended their processes.
@@ -43,7 +43,8 @@ final class CrashBlame: Sendable {
             do {
                 let question = ForwardedRequest.crashes(own).encoded()
                 let answer = try await link.request(question, to: node, timeout: .seconds(5))
-                if case .crashes(let records) = try ForwardedRequest(decoding: answer) { note(records, of: node) }
+                let decoded = try ForwardedRequest(decoding: answer, by: link.catalogue)
+                if case .crashes(let records) = decoded { note(records, of: node) }
                 return
             } catch {
                 // The stream for requests may not stand yet.

@@ -1,14 +1,12 @@
 import BackupCore
 import ClusterTransport
 import Comparison
-import Health
 import Identifiers
-import InstalledModules
 import Outcomes
-import ProcessEngine
 import RaftCore
 import Records
 import ReplicaCore
+import StateMachine
 
 /// What one node asks of another: of the leader of a group, mostly. Times are durations, since clocks differ.
 enum ForwardedRequest: Hashable, Sendable {
@@ -26,8 +24,6 @@ enum ForwardedRequest: Hashable, Sendable {
     case snapshotAnnounced(group: GroupID, draft: [UInt8])
     /// The snapshot that the leader offered could not be fetched.
     case snapshotFailed(group: GroupID)
-    /// How the sender is and what it sees; answered with nothing.
-    case heartbeat(Health.Heartbeat)
     /// What has ended the process of the sender; answered with the same of the receiver.
     case crashes([CrashRecord])
     /// A node wants another state in place of its own; answered with a `StateAnswer`.
@@ -44,31 +40,17 @@ enum ForwardedRequest: Hashable, Sendable {
     case nodeReported(NodeReport)
     /// The sender has no replica of the group; answered by `PlacedQueries`.
     case query(group: GroupID, GroupQuery, isStale: Bool)
-    /// Answered once the node checks requests against all changes of identities that are committed by now.
-    case confirmIdentities
-    /// The sender has no replica of the group, and clients that listen; answered by `NodeChanges`.
-    case changesWanted(group: GroupID, after: LogIndex?)
     /// Somebody looks at the receiver through the sender; answered by `NodeInspection`, like `logWanted`.
     case figuresWanted
     case logWanted(after: Int)
-    /// About the content of large objects; answered by `ChunkExchange`.
-    case chunks(ChunkRequest)
-    /// Somebody reads whole logs of jobs through the sender; answered by `NodeInspection`, like `logPartWanted`.
-    case logPartsWanted(key: Int64?)
-    case logPartWanted(name: String, start: Int64)
 
-    static let version: UInt8 = 2
+    static let version = PeerProtocol.version
 
     /// Whether these bytes are a client's command of more than 4 KiB. Commands may overtake each other.
     static func isLargeCommand(_ bytes: [UInt8]) -> Bool { bytes.count > 4 << 10 && bytes.starts(with: [version, 0]) }
 
-    /// Requests and all kinds of answers begin with their version.
-    static func checkVersion(of what: String, _ reader: inout ByteReader) throws {
-        let found = try reader.byte()
-        guard found == version else {
-            throw DecodingFailure("Expected \(what) of version \(version), but got \(found)")
-        }
-    }
+    /// The kinds above. Features have the others: see `PeerRequest`.
+    static let kinds = Set<UInt8>(0...13).union([50, 51, 81, 82, 187, 188])
 
     func encoded() -> [UInt8] {
         var writer = ByteWriter(reserving: 512)
@@ -97,9 +79,6 @@ enum ForwardedRequest: Hashable, Sendable {
         case .snapshotFailed(let group):
             writer.write(UInt8(4))
             writer.write(group)
-        case .heartbeat(let heartbeat):
-            ForwardedRequest.begin(40, &writer)
-            heartbeat.write(to: &writer)
         case .crashes(let records):
             ForwardedRequest.begin(5, &writer)
             ForwardedRequest.write(records, to: &writer)
@@ -129,25 +108,10 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(group)
             query.write(to: &writer)
             writer.write(isStale)
-        case .changesWanted(let group, let after):
-            writer.write(UInt8(80))
-            writer.write(group)
-            writer.write(after) { $0.write($1) }
-        case .confirmIdentities: ForwardedRequest.begin(70, &writer)
-        case .chunks(let request):
-            ForwardedRequest.begin(90, &writer)
-            request.write(to: &writer)
         case .figuresWanted: ForwardedRequest.begin(81, &writer)
         case .logWanted(let after):
             ForwardedRequest.begin(82, &writer)
             writer.write(after)
-        case .logPartsWanted(let key):
-            ForwardedRequest.begin(160, &writer)
-            writer.write(key)
-        case .logPartWanted(let name, let start):
-            ForwardedRequest.begin(161, &writer)
-            writer.write(name)
-            writer.write(start)
         }
         return writer.bytes
     }
@@ -197,9 +161,9 @@ enum ForwardedRequest: Hashable, Sendable {
     }
 
     /// - Throws: `DecodingFailure`.
-    init(decoding bytes: [UInt8]) throws {
+    init(decoding bytes: [UInt8], by catalogue: Catalogue) throws {
         var reader = ByteReader(bytes)
-        try ForwardedRequest.checkVersion(of: "a request", &reader)
+        try PeerProtocol.checkVersion(of: "a request", &reader)
         let kind = try reader.byte()
         let group = try reader.group()
         switch kind {
@@ -208,7 +172,7 @@ enum ForwardedRequest: Hashable, Sendable {
             let lowestOpen = try reader.positive("the number of a request")
             let waits = try reader.optional { try $0.int64() }
             let timeout = try reader.int64()
-            let errand = Errand.command(try Catalogue.installed.command(from: &reader))
+            let errand = Errand.command(try catalogue.command(from: &reader))
             let forwarded = ForwardedErrand(
                 id: id,
                 errand: errand,
@@ -217,7 +181,7 @@ enum ForwardedRequest: Hashable, Sendable {
                 timeout: timeout
             )
             self = .errand(group: group, forwarded)
-        case 1: self = .schedule(group: group, try Catalogue.installed.internalCommand(from: &reader))
+        case 1: self = .schedule(group: group, try catalogue.internalCommand(from: &reader))
         case 2:
             let id = try RequestID(from: &reader)
             let timeout = try reader.int64()
@@ -257,15 +221,9 @@ enum ForwardedRequest: Hashable, Sendable {
         case 187: self = .signOfLife
         case 188: self = .wake(group: group)
         case 10: self = .nodeReported(try NodeReport(from: &reader))
-        case 11: self = .query(group: group, try GroupQuery(from: &reader, .installed), isStale: try reader.bool())
-        case 80: self = .changesWanted(group: group, after: try reader.optional { try $0.logIndex() })
+        case 11: self = .query(group: group, try GroupQuery(from: &reader, catalogue), isStale: try reader.bool())
         case 81: self = .figuresWanted
         case 82: self = .logWanted(after: try reader.int())
-        case 90: self = .chunks(try ChunkRequest(from: &reader))
-        case 160: self = .logPartsWanted(key: try reader.optional { try $0.int64() })
-        case 161: self = .logPartWanted(name: try reader.string(), start: try reader.int64())
-        case 70: self = .confirmIdentities
-        case 40: self = .heartbeat(try Health.Heartbeat(from: &reader))
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))
         case 50: self = .excerptWanted(group: group, try ExcerptRequest(decoding: reader.byteArray()))
         case 51: self = .labels(try NodeLabels(from: &reader))
@@ -369,9 +327,9 @@ enum ForwardedAnswer {
     }
 
     /// What came of a request to another node.
-    static func outcome(_ result: Result<[UInt8], TransportError>, of node: NodeID) -> RequestOutcome {
+    static func outcome(_ result: Result<[UInt8], TransportError>, of node: NodeID, by catalogue: Catalogue) -> RequestOutcome {
         do {
-            return try decode(try result.get())
+            return try decode(try result.get(), by: catalogue)
         } catch let error as TransportError {
             // It would be the same with any leader.
             if error.code == .invalid { return .failed(reason: "node \(node): \(error)") }
@@ -383,11 +341,11 @@ enum ForwardedAnswer {
     }
 
     /// - Throws: `DecodingFailure`.
-    static func decode(_ bytes: [UInt8]) throws -> RequestOutcome {
+    static func decode(_ bytes: [UInt8], by catalogue: Catalogue) throws -> RequestOutcome {
         var reader = ByteReader(bytes)
-        try ForwardedRequest.checkVersion(of: "an answer", &reader)
+        try PeerProtocol.checkVersion(of: "an answer", &reader)
         switch try reader.byte() {
-        case 0: return .answered(try Catalogue.installed.answer(from: &reader))
+        case 0: return .answered(try catalogue.answer(from: &reader))
         case 1: return .refused(reason: try reader.string())
         case 2: return .misdirected(reason: try reader.string())
         case 3: return .unknown(reason: try reader.string(), instance: try reader.optionalKey())

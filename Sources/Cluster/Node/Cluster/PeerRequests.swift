@@ -3,9 +3,9 @@ import Gateway
 import Identifiers
 import Logging
 import Outcomes
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Carries out what other nodes ask this one for.
@@ -15,15 +15,22 @@ struct PeerRequests: Sendable {
     let replicas: ReplicaAccess
     let sites: SiteDirectory
     let blame: CrashBlame
-    let monitor: HealthRunner
     let comparison: ComparisonAnswers
     let queries: PlacedQueries
-    let changes: NodeChanges
     let inspection: NodeInspection
-    let chunks: ChunkExchange
+    let catalogue: Catalogue
+    /// Of the features, by kind.
+    let handlers: [UInt8: PeerHandler]
     let reports: ReportExchange?
     let clock: NodeClock
     let logger: Logger
+
+    static func handlers(of services: [any NodeService]) -> [UInt8: PeerHandler] {
+        services.flatMap(\.peerHandlers).reduce(into: [:]) { table, handler in
+            let isFree = table.updateValue(handler, forKey: handler.kind) == nil
+            precondition(isFree && !ForwardedRequest.kinds.contains(handler.kind), "Kind \(handler.kind) is taken.")
+        }
+    }
 
     /// Carries out what another node asks for.
     func handle(_ incoming: IncomingRequest) {
@@ -35,7 +42,11 @@ struct PeerRequests: Sendable {
     private func carryOut(_ incoming: IncomingRequest) {
         let request: ForwardedRequest
         do {
-            request = try ForwardedRequest(decoding: incoming.payload)
+            // The kind follows the version.
+            if let kind = incoming.payload.dropFirst().first, let handler = handlers[kind] {
+                return try handler.handle(incoming)
+            }
+            request = try ForwardedRequest(decoding: incoming.payload, by: catalogue)
         } catch {
             logger.warning(
                 "refused a request of another node",
@@ -64,9 +75,6 @@ struct PeerRequests: Sendable {
         case .snapshotFailed(let group):
             groups.post(group, .snapshotReported(incoming.peer, succeeded: false))
             incoming.reply(ForwardedAnswer.encode(.done))
-        case .heartbeat(let heartbeat):
-            monitor.receive(heartbeat, from: incoming.peer)
-            incoming.reply([])
         case .crashes(let marks):
             incoming.reply(ForwardedRequest.crashes(blame.own).encoded())
             blame.note(marks, of: incoming.peer)
@@ -86,14 +94,8 @@ struct PeerRequests: Sendable {
         case .query(let group, let query, let isStale):
             guard let runner = groups[group] else { return incoming.refuse() }
             Task { incoming.reply(await queries.answer(query, in: runner, isStale ? .stale : .linearizable)) }
-        case .changesWanted(let group, let after): Task { await changes.answer(incoming, group: group, after: after) }
-        case .chunks(let request): Task { await chunks.answer(request, to: incoming) }
         case .figuresWanted: incoming.reply(inspection.figuresAnswer)
         case .logWanted(let after): Task { incoming.reply(inspection.logAnswer(after: after)) }
-        case .logPartsWanted(let key): Task { incoming.reply(await inspection.partsAnswer(of: key)) }
-        case .logPartWanted(let name, let start):
-            Task { incoming.reply(await inspection.partAnswer(name, from: start)) }
-        case .confirmIdentities: Task { incoming.reply([await groups.cluster.confirmIdentities() ? 1 : 0]) }
         case .compareState(let group, let session, let question):
             Task { incoming.reply(ForwardedComparison.encode(await comparison.answer(question, group, session))) }
         }

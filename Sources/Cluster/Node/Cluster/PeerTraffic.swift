@@ -11,6 +11,7 @@ final class PeerTraffic: TransportHandler {
     private let groups: NodeGroups
     private let requests: PeerRequests
     private let snapshots: SnapshotExchange
+    private let services: [any NodeService]
     private let blame: CrashBlame
     private let right: LeadershipRight
     private let clock: NodeClock
@@ -21,6 +22,7 @@ final class PeerTraffic: TransportHandler {
         groups: NodeGroups,
         requests: PeerRequests,
         snapshots: SnapshotExchange,
+        services: [any NodeService],
         blame: CrashBlame,
         right: LeadershipRight,
         clock: NodeClock,
@@ -30,6 +32,7 @@ final class PeerTraffic: TransportHandler {
         self.groups = groups
         self.requests = requests
         self.snapshots = snapshots
+        self.services = services
         self.blame = blame
         self.right = right
         self.clock = clock
@@ -96,6 +99,7 @@ final class PeerTraffic: TransportHandler {
     }
 
     func serve(_ request: BulkRequest) -> BulkAnswer {
-        request.snapshot == ChunkExchange.bulkName ? requests.chunks.serve(request) : snapshots.serve(request)
+        for service in services { if let answer = service.serve(request) { return answer } }
+        return snapshots.serve(request)
     }
 }

@@ -2,11 +2,11 @@ import ClusterTransport
 import Foundation
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import Records
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -3,10 +3,10 @@ import RaftCore
 import StateStore
 
 /// Why a node cannot go on, in words for the operator.
-struct NodeFailure: Error, CustomStringConvertible {
-    let description: String
+package struct NodeFailure: Error, CustomStringConvertible {
+    package let description: String
 
-    init(_ description: String) { self.description = description }
+    package init(_ description: String) { self.description = description }
 }
 
 /// A snapshot whose files are in place, but not in use yet.

@@ -1,5 +1,5 @@
-import ProcessEngine
 import Records
+import StateMachine
 import StateStore
 
 /// What Raft's snapshot message carries: under which id the sender serves the files, and which they are.

@@ -1,8 +1,8 @@
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -1,8 +1,8 @@
 import ClusterTransport
 import Identifiers
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import StateStore
 
 /// Does what a `StateReplacement` says: asks other members for their state of a group, fetches one into a folder, and

@@ -1,9 +1,9 @@
 import ClusterTransport
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -1,13 +1,13 @@
 import ClusterTransport
 import Gateway
 package import Identifiers
-import InstalledModules
+import InstanceRecords
 package import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import Records
 import ReplicaCore
+import StateMachine
 import StateStore
 
 /// Puts the leader's state in the place of a node's own, which is damaged or differs: while the node does not run, and
@@ -231,7 +231,7 @@ extension StateAnswer {
     /// - Throws: `DecodingFailure`.
     init(decoding bytes: [UInt8]) throws {
         var reader = ByteReader(bytes)
-        try ForwardedRequest.checkVersion(of: "an answer", &reader)
+        try PeerProtocol.checkVersion(of: "an answer", &reader)
         switch try reader.byte() {
         case 0: self = .here(try reader.byteArray())
         case 1: self = .notYet

@@ -3,10 +3,10 @@ import Comparison
 import Gateway
 import Identifiers
 import Outcomes
-import ProcessEngine
 import RaftCore
 import Records
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// The comparison of states that an operator asked this node for last, and what came of it.
@@ -156,7 +156,7 @@ enum ForwardedComparison {
     /// - Throws: `DecodingFailure`.
     static func decode(_ bytes: [UInt8]) throws -> ComparisonAnswer {
         var reader = ByteReader(bytes)
-        try ForwardedRequest.checkVersion(of: "an answer", &reader)
+        try PeerProtocol.checkVersion(of: "an answer", &reader)
         return try ComparisonAnswer(from: &reader)
     }
 }

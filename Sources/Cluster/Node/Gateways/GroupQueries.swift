@@ -1,10 +1,10 @@
 import Gateway
 import Identifiers
 import NIOPosix
-import ProcessEngine
 import RaftCore
 import ReplicaCore
 import SQLite
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -1,9 +1,9 @@
 package import Gateway
 import Identifiers
 package import Outcomes
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 
 /// What operators see of the placement, and do to it.
 extension NodeAdministration {

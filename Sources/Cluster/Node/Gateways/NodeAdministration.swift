@@ -2,9 +2,9 @@ import ClusterTransport
 package import Gateway
 import Identifiers
 package import Outcomes
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Carries out what an operator wants of the cluster.
@@ -18,7 +18,7 @@ package struct NodeAdministration: ClusterAdministration {
     /// Nil for a node that takes none.
     let backups: BackupService?
     let comparisons: ClusterComparison
-    let chunks: ChunkExchange
+    let services: [any NodeService]
 
     package func members() async -> [MemberStatus] {
         let links: [TransportPeerStatus] = await link?.status() ?? []
@@ -105,7 +105,8 @@ package struct NodeAdministration: ClusterAdministration {
         if case .remove(let node) = memberChange {
             let outcome = isPlaced ? await vacate(node, timeout: timeout / 2) : .done
             guard outcome == .done else { return outcome }
-            if let reason = await chunks.obstacle(toRemoving: node, timeout: timeout / 2) {
+            for service in services {
+                guard let reason = await service.obstacle(toRemoving: node, timeout: timeout / 2) else { continue }
                 return .tooEarly(reason: reason)
             }
         }

@@ -1,8 +1,8 @@
 package import Gateway
 import Identifiers
 package import Outcomes
-package import ProcessEngine
 import ReplicaCore
+package import StateMachine
 
 /// Takes commands of clients.
 package struct NodeCommands: CommandGateway {

@@ -8,18 +8,15 @@ import Synchronization
 
 /// Tells the figures and the log of this node, and fetches those of the others.
 package struct NodeInspection: InspectionGateway {
-    let base: NodeBase
-    private let monitor: HealthRunner
-
-    init(_ base: NodeBase, monitor: HealthRunner) { (self.base, self.monitor) = (base, monitor) }
+    let context: NodeContext
 
     package func figures(of node: UInt64) async throws(InspectionFailure) -> NodeFigures {
-        if NodeID(node) == base.node { return monitor.figures.withLock { $0 } }
+        if NodeID(node) == context.node { return context.vitals.figures.withLock { $0 } }
         return try await ask(NodeID(node), .figuresWanted) { try NodeFigures(from: &$0) }
     }
 
     package func log(of node: UInt64, after number: Int) async throws(InspectionFailure) -> [LogLine] {
-        if NodeID(node) == base.node { return base.configuration.recentLog.lines(after: number) }
+        if NodeID(node) == context.node { return context.configuration.recentLog.lines(after: number) }
         return try await ask(NodeID(node), .logWanted(after: number)) { reader in
             try reader.list { LogLine(number: try $0.int(), level: try $0.string(), text: try $0.string()) }
         }
@@ -28,13 +25,13 @@ package struct NodeInspection: InspectionGateway {
     /// For another node.
     var figuresAnswer: [UInt8] {
         var writer = ByteWriter()
-        monitor.figures.withLock { $0 }.write(to: &writer)
+        context.vitals.figures.withLock { $0 }.write(to: &writer)
         return writer.bytes
     }
 
     /// For another node.
     func logAnswer(after number: Int) -> [UInt8] {
-        let lines = base.configuration.recentLog.lines(after: number)
+        let lines = context.configuration.recentLog.lines(after: number)
         var writer = ByteWriter()
         writer.write(UInt64(lines.count))
         for line in lines {
@@ -45,21 +42,12 @@ package struct NodeInspection: InspectionGateway {
         return writer.bytes
     }
 
-    func ask<Value>(
+    private func ask<Value>(
         _ node: NodeID,
         _ request: ForwardedRequest,
-        patience: Duration = .seconds(2),
         read: (inout ByteReader) throws -> Value
     ) async throws(InspectionFailure) -> Value {
-        guard let link = base.link, base.groups.membership.configuration.allMembers.contains(node) else {
-            throw .noMember
-        }
-        do {
-            var reader = ByteReader(try await link.request(request.encoded(), to: node, timeout: patience))
-            return try read(&reader)
-        } catch {
-            throw .unreachable(reason: "\(error)")
-        }
+        try await context.ask(node, request.encoded(), timeout: .seconds(2), read: read)
     }
 }
 

@@ -1,6 +1,7 @@
 package import Gateway
 import Identifiers
-package import ProcessEngine
+import InstanceRecords
+package import StateMachine
 import StateStore
 
 /// Answers queries from the group that has what is asked for, or from all groups of instances.

@@ -1,8 +1,8 @@
 package import Gateway
-import Identifiers
-import ProcessEngine
+package import Identifiers
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// The port that clients reach a node on, once it is known; 0 before.
@@ -28,6 +28,7 @@ package struct NodeStatus: StatusGateway {
     let scan: FileScan
     let timeWatch: TimeWatch
     let queries: PlacedQueries
+    let services: [any NodeService]
 
     package func clusterStatus() async -> ClusterStatus {
         var status = ClusterStatus(
@@ -147,7 +148,7 @@ package struct NodeStatus: StatusGateway {
         return nil
     }
 
-    static func standing(
+    package static func standing(
         _ view: GroupView,
         group: GroupID
     ) -> (standing: StateStanding, reason: String?) {
@@ -191,8 +192,10 @@ package struct NodeStatus: StatusGateway {
     }
 
     private var recoveryMetrics: String {
-        (backups?.metricsText ?? "") + (link?.sites.metricsText(groups.views) ?? "") + queries.base.chunks.metricsText
+        (backups?.metricsText ?? "") + (link?.sites.metricsText(groups.views) ?? "")
     }
+
+    private var serviceMetrics: String { services.map(\.metricsText).joined() }
 
     private var placementMetrics: String {
         guard let link, let survey = groups.survey else { return "" }
@@ -201,9 +204,10 @@ package struct NodeStatus: StatusGateway {
 
     package func metricsText() async -> String {
         NodeMetrics.text(
+            catalogue: configuration.catalogue,
             groups: groups.views.map { ($0.group, $0.view) },
             lags: groups.served.map { ($0.group, $0.lag) },
             space: folder.space()
-        ) + damages.metricsText + scan.metricsText + recoveryMetrics + placementMetrics
+        ) + damages.metricsText + scan.metricsText + recoveryMetrics + serviceMetrics + placementMetrics
     }
 }

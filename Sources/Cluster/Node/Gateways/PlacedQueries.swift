@@ -1,10 +1,10 @@
 import ClusterTransport
 import Gateway
 import Identifiers
-import ProcessEngine
 import RaftCore
 import Records
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Reads one group, wherever it is: in this node's replica, or by asking a node that has one.
@@ -96,7 +96,7 @@ struct PlacedQueries: Sendable {
 
     private static func result(of query: GroupQuery, _ bytes: [UInt8]) throws -> GroupQuery.Result {
         var reader = ByteReader(bytes)
-        try ForwardedRequest.checkVersion(of: "an answer", &reader)
+        try PeerProtocol.checkVersion(of: "an answer", &reader)
         guard let code = try reader.optional({ try $0.int() }) else { return try query.result(from: &reader) }
         throw QueryError(codes.indices.contains(code) ? codes[code] : .failed, try reader.string())
     }

@@ -1,8 +1,8 @@
 import Gateway
 import Identifiers
 import Outcomes
-import ProcessEngine
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Takes commands to their groups where instances are in several. `GroupRouter` decides.
@@ -48,8 +48,10 @@ final class SpreadCommands: Sendable {
     @inline(__always)
     func ask(_ group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
         let outcome = await askOnce(group, command, options)
-        guard groups.placement.visibleCount > 1, let redirection = outcome.redirection else { return outcome }
-        return await follow(redirection, from: group, command, options)
+        guard groups.placement.visibleCount > 1, case .answered(let answer) = outcome,
+            groups.coordinator.isRedirection(answer)
+        else { return outcome }
+        return await follow(answer, from: group, command, options)
     }
 
     @inline(__always)
@@ -68,32 +70,15 @@ final class SpreadCommands: Sendable {
     /// A group has named another one for the request.
     @inline(never)
     private func follow(
-        _ first: Answer.Redirection,
+        _ redirection: Answer,
         from origin: GroupID,
         _ command: Command,
         _ options: RequestOptions
     ) async -> RequestOutcome {
-        let deadline = ContinuousClock.now + options.timeout
-        var (redirection, rest) = (first, options)
-        var trail = RedirectionTrail(from: origin)
-        while !Task.isCancelled, ContinuousClock.now < deadline {
-            switch trail.step(after: redirection) {
-            case .answer(let answer): return .answered(answer)
-            case .ask(let group, let pause):
-                if pause > 0 { try? await Task.sleep(for: .milliseconds(pause)) }
-                rest.timeout = ContinuousClock.now.duration(to: deadline)
-                guard rest.timeout > .zero, !Task.isCancelled else { continue }
-                let outcome = await askOnce(group, command, rest)
-                guard let next = outcome.redirection else { return outcome }
-                redirection = next
-            }
+        await groups.coordinator.follow(redirection, from: origin, timeout: options.timeout) { group, timeout in
+            var rest = options
+            rest.timeout = timeout
+            return await askOnce(group, command, rest)
         }
-        return .refused(reason: "the slot of this request is on its way to another group; see 'thalweg cluster plan'")
-    }
-}
-
-extension RequestOutcome {
-    fileprivate var redirection: Answer.Redirection? {
-        if case .answered(let answer) = self { answer.as(Answer.Redirection.self) } else { nil }
     }
 }

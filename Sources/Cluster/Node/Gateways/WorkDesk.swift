@@ -1,8 +1,8 @@
 import Gateway
 import Identifiers
 import Outcomes
-import ProcessEngine
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Where those ask and wait who want what any of several groups may hand out. `WaitingWorkers` decides; this knows who

@@ -2,25 +2,25 @@ import Foundation
 import Glibc
 
 /// What the kernel says of this process. Reads no disk.
-enum ProcessFigures {
-    static var residentBytes: UInt64? {
+package enum ProcessFigures {
+    package static var residentBytes: UInt64? {
         let pages = DataFolder.readText("/proc/self/statm")?.split(separator: " ").dropFirst().first
         return pages.flatMap { UInt64($0) }.map { $0 * pageBytes }
     }
 
     /// The machine's memory, or less where the process's control group, or one above it, has a limit.
-    static var memoryLimitBytes: UInt64 {
+    package static var memoryLimitBytes: UInt64 {
         let own = DataFolder.readText("/proc/self/cgroup")?.split(separator: "/").dropFirst() ?? []
         let files = (0...own.count).map { own.prefix($0).joined(separator: "/") + "/memory.max" }
         let limits = files.compactMap { DataFolder.readText("/sys/fs/cgroup/\($0)") }.compactMap { UInt64($0) }
         return min(limits.min() ?? .max, UInt64(clamping: sysconf(Int32(_SC_PHYS_PAGES))) * pageBytes)
     }
 
-    static var processorSeconds: Double { Double(clock()) / 1_000_000 }
+    package static var processorSeconds: Double { Double(clock()) / 1_000_000 }
     static var processorCount: Int { ProcessInfo.processInfo.activeProcessorCount }
-    static var fileLimit: Int { sysconf(Int32(_SC_OPEN_MAX)) }
+    package static var fileLimit: Int { sysconf(Int32(_SC_OPEN_MAX)) }
 
-    static var openFiles: Int? {
+    package static var openFiles: Int? {
         guard let folder = opendir("/proc/self/fd") else { return nil }
         defer { closedir(folder) }
         // Without ".", ".." and the folder itself.

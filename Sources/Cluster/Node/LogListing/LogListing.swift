@@ -3,6 +3,7 @@ import Identifiers
 import JSON
 import RaftCore
 import RaftLog
+package import StateMachine
 
 /// Shows the log of a node that does not run, to people and to programs. Nothing in its folder changes.
 package struct LogListing {
@@ -32,6 +33,7 @@ package struct LogListing {
     private static let bytesPerRead = 4 << 20
 
     private let log: StoppedLog
+    private let catalogue: Catalogue
     private let selection: Selection
     private let line: (String) throws -> Void
 
@@ -40,6 +42,7 @@ package struct LogListing {
     package static func show(
         dataFolder: String,
         _ selection: Selection,
+        by catalogue: Catalogue,
         line: @escaping (String) throws -> Void
     ) throws {
         guard DataFolder.isFormatted(dataFolder) else {
@@ -54,7 +57,7 @@ package struct LogListing {
         }
         let owner = LogIdentity(node: NodeID(identity.nodeID), directory: identity.directoryID)
         let log = try StoppedLog(path: path, identity: owner)
-        try LogListing(log: log, selection: selection, line: line).show()
+        try LogListing(log: log, catalogue: catalogue, selection: selection, line: line).show()
     }
 
     private func show() throws {
@@ -118,7 +121,7 @@ package struct LogListing {
     }
 
     private func show(_ entry: LogEntry, _ status: RaftLog.GroupStatus) throws {
-        let content = LoggedEntry(entry)
+        let content = LoggedEntry(entry, by: catalogue)
         if selection.isJSON {
             var document = LogListing.document(of: entry.index, status)
             document.set("term", .int(Int64(entry.term.rawValue)))

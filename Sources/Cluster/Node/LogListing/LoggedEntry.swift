@@ -1,9 +1,8 @@
 import Identifiers
-import InstalledModules
 import JSON
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 
 /// What an entry of a log says, for people and programs that read logs.
 struct LoggedEntry {
@@ -13,7 +12,7 @@ struct LoggedEntry {
     /// What an entry without events says, or why not all of it can be read.
     private(set) var note: String?
 
-    init(_ entry: LogEntry) {
+    init(_ entry: LogEntry, by catalogue: Catalogue) {
         if entry.kind != .normal {
             note = LoggedEntry.members(entry)
         } else if entry.payload.isEmpty {
@@ -21,16 +20,16 @@ struct LoggedEntry {
         } else if MarkerEntry.isMarker(entry.payload) {
             note = LoggedEntry.marker(entry.payload)
         } else {
-            readEvents(entry.payload)
+            readEvents(entry.payload, by: catalogue)
         }
     }
 
-    private mutating func readEvents(_ payload: [UInt8]) {
+    private mutating func readEvents(_ payload: [UInt8], by catalogue: Catalogue) {
         do {
             time = try BatchEntry.time(of: payload)
             try BatchEntry.decode(
                 payload,
-                by: .installed,
+                by: catalogue,
                 event: { event in
                     events.append(("\(type(of: event.content))", try LoggedFields.object(of: event)))
                 }

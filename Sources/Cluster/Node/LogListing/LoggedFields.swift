@@ -1,8 +1,8 @@
 import Foundation
 import Identifiers
 import JSON
-import ProcessEngine
 import Records
+import StateMachine
 
 /// Collects what an event says under the names that its fields were declared with.
 struct LoggedFields: FieldVisitor {

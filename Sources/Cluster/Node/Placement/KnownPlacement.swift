@@ -1,6 +1,7 @@
+import ClusterState
 import Identifiers
-import ProcessEngine
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// What this node knows of where groups should be and where they are.

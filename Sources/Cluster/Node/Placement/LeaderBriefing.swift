@@ -39,7 +39,7 @@ struct LeaderBriefing: Sendable {
             try? await Task.sleep(for: Self.pause)
         } while clock.now < deadline && !Task.isCancelled
         // How far the replica was when it let a reader pass last.
-        let wanted = cluster.vitals.identities.withLock { $0.wanted }
+        let wanted = cluster.vitals.lastReadIndex.withLock { $0 }
         while groups.placement.backlog.withLock({ $0.index < wanted }), clock.now < deadline, !Task.isCancelled {
             try? await Task.sleep(for: .milliseconds(1))
         }

@@ -1,13 +1,14 @@
+import ClusterState
 import Identifiers
 import Outcomes
-import ProcessEngine
 import RaftCore
-import ReplicaCore
+package import ReplicaCore
+import StateMachine
 import Synchronization
 
 extension NodeGroups {
     /// The members of the cluster.
-    var membership: Membership { cluster.view.withLock { $0.membership } }
+    package var membership: Membership { cluster.view.withLock { $0.membership } }
 
     /// Nil without a placement table.
     var survey: PlacementSurvey? {
@@ -36,6 +37,6 @@ extension NodeGroups {
     /// Has group 0 take a table as the next version of the one that it was made from.
     func store(_ table: PlacementTable, timeout: Duration) async -> RequestOutcome {
         let layout = ClusterLayoutRecord(version: table.version + 1, counts: table.counts, content: table.content)
-        return await cluster.requests.ask(.command(.changeLayout(layout)), timeout: timeout)
+        return await cluster.requests.ask(.command(coordinator.changeLayout(layout)), timeout: timeout)
     }
 }

@@ -1,9 +1,9 @@
 import Identifiers
 import Logging
 import Outcomes
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Carries out the placement table (`docs/internals/placement.md`). Every node starts and releases its own replicas,
@@ -104,7 +104,9 @@ actor PlacementWatch {
         let directory = groups.placement.directory.withLock { $0 }
         let overdue = leaderless.overdue(in: backlog, now: base.clock.now) { directory.leader(of: $0) != nil }
         if !overdue.isEmpty, groups.cluster.view.withLock({ $0.isReady }) {
-            for (group, sequence) in overdue { groups.cluster.post(.scheduled(.passOver(group, through: sequence))) }
+            for (group, sequence) in overdue {
+                groups.cluster.post(.scheduled(groups.coordinator.passOver(group, through: sequence)))
+            }
         }
         for group in backlog.links.keys where backlog.isBehind(group) {
             guard let runner = groups[group], let briefing = base.briefing else { continue }
@@ -137,7 +139,8 @@ actor PlacementWatch {
     private func seeToSlots(_ survey: PlacementSurvey) {
         let groups = base.groups
         if let move = survey.slotMoveUnderWay, let source = groups[move.run.group] {
-            begin(.slots) { _ = await source.requests.ask(.command(.moveSlots(move)), timeout: Self.patience) }
+            let command = groups.coordinator.moveSlots(move)
+            begin(.slots) { _ = await source.requests.ask(.command(command), timeout: Self.patience) }
         }
         for group in survey.retiringGroups {
             begin(.retirement(group)) { [base] in try await Self.retire(group, base) }
@@ -146,7 +149,7 @@ actor PlacementWatch {
 
     private static func retire(_ group: GroupID, _ base: NodeBase) async throws {
         guard let runner = base.groups[group] else { return }
-        let outcome = await runner.requests.ask(.command(.retireGroup(group)), timeout: patience)
+        let outcome = await runner.requests.ask(.command(base.groups.coordinator.retireGroup(group)), timeout: patience)
         // Its instances may run for months.
         guard outcome == .done, var table = base.groups.placement.table else {
             return try await Task.sleep(for: patience)

@@ -1,9 +1,9 @@
 import Identifiers
 import Logging
-import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 

@@ -1,4 +1,5 @@
 import Glibc
+import Node
 import Synchronization
 
 /// Tests the log's disk while nothing is logged, so that an idle node learns of a stall before a client does.

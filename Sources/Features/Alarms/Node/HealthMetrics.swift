@@ -2,6 +2,7 @@ import Alarms
 import Gateway
 import Health
 import Identifiers
+import Node
 import Synchronization
 
 /// The figures about nodes, alarms, backlog and the process, in the Prometheus text format.

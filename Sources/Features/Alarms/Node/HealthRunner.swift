@@ -5,41 +5,38 @@ import Gateway
 import Health
 import Identifiers
 import Logging
+import Node
 import Outcomes
-import ProcessEngine
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Runs the node's `HealthMonitor` on a thread that never touches a disk, and does what it says.
 final class HealthRunner: Sendable {
     /// Never ahead and never moved, unlike that of the groups.
     let clock = NodeClock()
-    let startTime = NodeClock.wall
     let monitor: Mutex<HealthMonitor>
-    /// As of the last tick.
-    let figures: Mutex<NodeFigures>
+    /// The committed alarms, and the last term in which this node led with all of them.
+    let committed = Mutex<(book: AlarmBook, ledTerm: Term?)>((AlarmBook(), nil))
     /// By channel.
     let attempts = Mutex<[String: (delivered: UInt64, failed: UInt64)]>([:])
-    private let base: NodeBase
-    private let right: LeadershipRight
+    private let base: NodeContext
     private let notifier: Mutex<Notifier>
     /// The last heartbeat of each peer since the last tick: the transport's thread never waits for a tick to end.
     private let arrived = Mutex<[NodeID: (heartbeat: Heartbeat, time: WallTime)]>([:])
     private let signal = StopSignal()
 
     /// - Throws: if the settings for alarms cannot be used.
-    init(_ base: NodeBase, right: LeadershipRight) throws {
+    init(_ base: NodeContext) throws {
         let notifier = try Self.loadNotifier(base)
         self.base = base
-        self.right = right
         self.notifier = Mutex(notifier)
-        figures = Mutex(NodeFigures(startTime: startTime.rawValue))
         monitor = Mutex(HealthMonitor(node: base.node, policy: notifier.settings.policy, now: clock.now))
     }
 
-    private static func loadNotifier(_ base: NodeBase) throws -> Notifier {
+    private static func loadNotifier(_ base: NodeContext) throws -> Notifier {
         var settings = AlarmSettings()
-        if let path = base.configuration.alarmsFile {
+        if let path = base.configuration.options[AlarmOptions.self]?.alarms {
             guard let bytes = try DataFolder.readFile(path, limit: AlarmSettings.byteLimit) else {
                 throw NodeFailure("Expected the settings for alarms in '\(path)', but there is no such file")
             }
@@ -49,7 +46,7 @@ final class HealthRunner: Sendable {
     }
 
     func reloadSettings() {
-        guard base.configuration.alarmsFile != nil else { return }
+        guard base.configuration.options[AlarmOptions.self]?.alarms != nil else { return }
         do {
             let loaded = try Self.loadNotifier(base)
             notifier.withLock { $0 = loaded }
@@ -62,6 +59,8 @@ final class HealthRunner: Sendable {
             )
         }
     }
+
+    var startTime: WallTime { WallTime(base.vitals.figures.withLock { $0.startTime }) }
 
     func start(_ sensors: HealthSensors) { startThread("health") { [self] in run(sensors) } }
 
@@ -83,12 +82,12 @@ final class HealthRunner: Sendable {
 
     private var shared: SharedAlarms {
         let runner = base.groups.cluster
-        let (book, ledTerm) = runner.vitals.alarms.withLock { $0 }
+        let (book, ledTerm) = committed.withLock { $0 }
         return SharedAlarms(book: book, isCurrent: runner.view.withLock { $0.term == ledTerm && $0.damage == nil })
     }
 
     private func note(_ facts: NodeFacts, certificateExpiry: Int64?) {
-        figures.withLock { figures in
+        base.vitals.figures.withLock { figures in
             figures.certificateExpiry = certificateExpiry.map { $0 * 1_000 }
             figures.diskAvailableBytes = facts.disk.map { Int64(clamping: $0.available) }
             figures.diskTotalBytes = facts.disk.map { Int64(clamping: $0.total) }
@@ -121,7 +120,7 @@ final class HealthRunner: Sendable {
     private func perform(_ action: HealthAction) {
         switch action {
         case .send(let heartbeat, let nodes):
-            let payload = ForwardedRequest.heartbeat(heartbeat).encoded()
+            let payload = HeartbeatRequest(heartbeat: heartbeat).encoded()
             for node in nodes { base.link?.ask(payload, of: node, timeout: .seconds(1), as: RequestTicket()) { _ in } }
         case .record(let changes):
             Task {
@@ -133,7 +132,7 @@ final class HealthRunner: Sendable {
                 let error = await send(notice)
                 monitor.withLock { $0.notified(channel: notice.channel, error: error, now: clock.now) }
             }
-        case .mayLead(let may): right.set(.disk, isRaised: !may)
+        case .mayLead(let may): base.setDiskStalled(!may)
         case .leave(let reason): base.configuration.onFailure(reason)
         }
     }

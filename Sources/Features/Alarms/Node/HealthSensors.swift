@@ -1,12 +1,12 @@
-import ClusterCertificates
 import ClusterTransport
 import Gateway
 import Health
 import Identifiers
 import Logging
-import ProcessEngine
+import Node
 import RaftCore
 import ReplicaCore
+import StateMachine
 import StateStore
 import Synchronization
 import Waiting
@@ -18,25 +18,13 @@ final class HealthSensors: Sendable {
     private static let countInterval: Int64 = 10_000
     private static let countRestFactor: Int64 = 200
 
-    private let base: NodeBase
-    private let files: GroupFiles
-    private let timeWatch: TimeWatch
-    /// Nil for a node that is alone.
-    private let certificates: String?
+    private let base: NodeContext
     private let measured = Mutex(NodeFacts())
     private let groupMembers = Mutex<(lists: [GroupID: [NodeFacts.Member]], until: WallTime)>(([:], .min))
-    private let expiry = Mutex<Int64?>(nil)
-    private let backups = Mutex<(service: BackupService, since: WallTime)?>(nil)
     private let probe = DiskProbe()
     private let signal = StopSignal()
 
-    init(_ base: NodeBase, files: GroupFiles, timeWatch: TimeWatch, certificates: String?) {
-        self.base = base
-        self.files = files
-        self.timeWatch = timeWatch
-        self.certificates = certificates
-        readCertificates()
-    }
+    init(_ base: NodeContext) { self.base = base }
 
     func start() {
         startThread("health-sensors") { [self] in run() }
@@ -49,37 +37,18 @@ final class HealthSensors: Sendable {
 
     func stop() { signal.stop() }
 
-    /// From now on this node is expected to have recent backups, if it has a schedule for them.
-    func watch(_ service: BackupService) { backups.withLock { $0 = (service, base.clock.now) } }
-
-    private var backupAgeSeconds: Int64? {
-        guard let (service, since) = backups.withLock({ $0 }) else { return nil }
-        let status = service.status
-        guard status.interval != nil else { return nil }
-        return (base.clock.now - (status.backups.last?.time ?? since)) / 1_000
-    }
-
     /// When the certificates in use stop working, in seconds since 1970.
-    var certificateExpiry: Int64? { expiry.withLock { $0 } }
-
-    /// Called when certificates are taken into use: a renewed file that was never loaded does not help.
-    func readCertificates() {
-        guard let certificates, let all = try? CertificateSummary.read(certificates) else { return }
-        let own = all.filter { $0.subject?.nodeID != nil }.compactMap { $0.notAfter }.min()
-        // While an authority is being replaced, the old one is listed beside the new one.
-        let authority = all.filter { $0.subject?.nodeID == nil }.compactMap { $0.notAfter }.max()
-        expiry.withLock { $0 = [own, authority].compactMap { $0 }.min() }
-    }
+    var certificateExpiry: Int64? { base.vitals.certificateExpiry }
 
     /// Everything but the links.
     var facts: NodeFacts {
         var facts = measured.withLock { $0 }
         let (members, level) = base.groups.cluster.view.withLock { ($0.membership.configuration, $0.supportedLevel) }
-        let labels = base.link?.sites.labels ?? [:]
+        let sites = base.sites
         func list(_ members: ClusterConfiguration) -> [NodeFacts.Member] {
             let voters = members.allVoters
             return members.allMembers.sorted().map {
-                NodeFacts.Member(node: $0, isVoter: voters.contains($0), site: labels[$0]?.site)
+                NodeFacts.Member(node: $0, isVoter: voters.contains($0), site: sites[$0])
             }
         }
         facts.members = list(members)
@@ -91,13 +60,13 @@ final class HealthSensors: Sendable {
             groupMembers.withLock { [listed] in $0 = listed }
         }
         facts.groups = listed.lists
-        facts.backupAgeSeconds = backupAgeSeconds
+        facts.backupAgeSeconds = base.vitals.backupAgeSeconds
         facts.version = base.configuration.version
         facts.supportedLevel = UInt64(level.rawValue)
         facts.certificateSecondsLeft = certificateExpiry.map { $0 - NodeClock.wall.rawValue / 1_000 }
         facts.openProbe = probe.openWrite
-        facts.fileDamage = base.damages.trouble ?? base.chunks.trouble
-        facts.timeTrouble = timeWatch.trouble
+        facts.fileDamage = base.fileDamage
+        facts.timeTrouble = base.timeTrouble
         for runner in base.groups.hosted { Self.add(runner, to: &facts) }
         return facts
     }
@@ -177,8 +146,7 @@ final class HealthSensors: Sendable {
         let now = GroupTime(by: base.clock.now)
         func age(_ time: GroupTime) -> Int64 { now.rawValue / 1_000 - time.rawValue / 1_000 }
         let led = Set(groups)
-        for (group, source) in files.all where led.contains(group) {
-            let file = source.folder.file(of: source.generation)
+        for (group, file) in base.savedStates where led.contains(group) {
             let work = try WaitingWork(in: file, now: now) { [signal] in !signal.isStopping }
             backlog.openIncidents += work.openIncidents
             backlog.dueTimers += work.dueTimers

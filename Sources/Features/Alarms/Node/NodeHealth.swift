@@ -1,22 +1,23 @@
-package import Alarms
-package import Gateway
-package import Health
-package import Outcomes
-import ProcessEngine
+import Alarms
+import Gateway
+import Health
+import Node
+import Outcomes
+import StateMachine
 import Synchronization
 
 /// Shows nodes and alarms, and takes what operators do about them.
-package struct NodeHealth: HealthGateway {
+struct NodeHealth: HealthGateway {
     let runner: HealthRunner
     let sensors: HealthSensors
     let groups: NodeGroups
 
-    package var picture: ClusterPicture { runner.monitor.withLock { $0.picture } }
-    package var board: AlarmBoard { runner.board }
+    var picture: ClusterPicture { runner.monitor.withLock { $0.picture } }
+    var board: AlarmBoard { runner.board }
 
-    package func metricsText(hasTenants: Bool) -> String { HealthMetrics(self, hasTenants: hasTenants).text }
+    func metricsText(hasTenants: Bool) -> String { HealthMetrics(self, hasTenants: hasTenants).text }
 
-    package func change(_ change: AlarmChange, timeout: Duration) async -> RequestOutcome {
+    func change(_ change: AlarmChange, timeout: Duration) async -> RequestOutcome {
         let outcome = await runner.record([change], timeout: timeout)
         guard outcome == .done else { return outcome }
         // So that the next look at this node shows it: a change that has arrived changes nothing a second time.
@@ -30,7 +31,7 @@ package struct NodeHealth: HealthGateway {
         return outcome
     }
 
-    package func test(channel: String) async -> RequestOutcome {
+    func test(channel: String) async -> RequestOutcome {
         let board = board
         guard board.channels.contains(channel) else {
             let known = board.channels.isEmpty ? "none; see 'serve --alarms'" : board.channels.joined(separator: ", ")

@@ -1,14 +1,15 @@
 import ClusterTransport
 import Gateway
 import Identifiers
-package import Identity
+import Identity
+import Node
 import RaftCore
 import ReplicaCore
 import Synchronization
 
 /// This node's copy of the identities, and the lease under which it uses them (decision 92). A lease is renewed only
 /// while requests come, so a server without login does none of this.
-package final class NodeIdentities: IdentityGateway {
+final class NodeIdentities: IdentityGateway {
     /// For how long a copy counts after the node began to confirm it. Longer than an election takes.
     private static let lease = Duration.seconds(2)
     private static let renewal = Duration.milliseconds(250)
@@ -29,6 +30,8 @@ package final class NodeIdentities: IdentityGateway {
     /// Nil for a node that is alone.
     private let link: ClusterLink?
     private let state = Mutex(State())
+    /// The committed identities, and the entry that they are up to date with.
+    let committed = Mutex<(book: IdentityBook, index: LogIndex)>((.empty, .zero))
 
     init(runner: GroupRunner, node: NodeID, link: ClusterLink?) {
         self.runner = runner
@@ -36,12 +39,9 @@ package final class NodeIdentities: IdentityGateway {
         self.link = link
     }
 
-    package var lastKnown: IdentityBook { runner.vitals.identities.withLock { $0.book } }
+    var lastKnown: IdentityBook { committed.withLock { $0.book } }
 
-    /// As far as this node knows.
-    package var hasAdministrator: Bool { lastKnown.isSetUp }
-
-    package func inForce(isStrict: Bool) async -> IdentityBook? {
+    func inForce(isStrict: Bool) async -> IdentityBook? {
         let start = ContinuousClock.now
         var (now, pause) = (start, Duration.milliseconds(1))
         while true {
@@ -71,7 +71,7 @@ package final class NodeIdentities: IdentityGateway {
         }
         guard isDue else { return known }
         Task {
-            let isConfirmed = await runner.confirmIdentities()
+            let isConfirmed = await confirm()
             if !isConfirmed { try? await Task.sleep(for: .milliseconds(50)) }
             state.withLock { state in
                 if isConfirmed { state = State(confirmedAt: now) } else { state.isRenewing = false }
@@ -80,10 +80,10 @@ package final class NodeIdentities: IdentityGateway {
         return known
     }
 
-    package func spread() async -> [UInt64] {
+    func spread() async -> [UInt64] {
         let start = ContinuousClock.now
         // First, so that the members are those of now.
-        var silent = await runner.confirmIdentities() ? [] : [node]
+        var silent = await confirm() ? [] : [node]
         guard let link else { return silent.map(\.rawValue) }
         let others = runner.view.withLock { $0.membership.configuration.allMembers }.filter { $0 != node }
         await withTaskGroup(of: NodeID?.self) { tasks in
@@ -94,27 +94,26 @@ package final class NodeIdentities: IdentityGateway {
         return silent.map(\.rawValue).sorted()
     }
 
+    /// Waits until the identities that requests are checked against show all that was committed before the call.
+    ///
+    /// - Returns: false if that was not confirmed within about a second.
+    func confirm() async -> Bool {
+        guard await runner.requests.passReadBarrier(.current, timeout: .seconds(1)) else { return false }
+        let wanted = runner.vitals.lastReadIndex.withLock { $0 }
+        // They are published between batches.
+        for _ in 0..<200 {
+            if committed.withLock({ $0.index >= wanted }) { return true }
+            try? await Task.sleep(for: .milliseconds(5))
+        }
+        return false
+    }
+
     private static func confirms(_ node: NodeID, _ link: ClusterLink) async -> Bool {
         await withCheckedContinuation { waiter in
-            link.ask(ForwardedRequest.confirmIdentities.encoded(), of: node, timeout: lease, as: RequestTicket()) {
+            link.ask(ConfirmIdentities().encoded(), of: node, timeout: lease, as: RequestTicket()) {
                 waiter.resume(returning: (try? $0.get()) == [1])
             }
         }
     }
 }
 
-extension GroupRunner {
-    /// Waits until the identities that requests are checked against show all that was committed before the call.
-    ///
-    /// - Returns: false if that was not confirmed within about a second.
-    func confirmIdentities() async -> Bool {
-        guard await requests.passReadBarrier(.current, timeout: .seconds(1)) else { return false }
-        let wanted = vitals.identities.withLock { $0.wanted }
-        // They are published between batches.
-        for _ in 0..<200 {
-            if vitals.identities.withLock({ $0.index >= wanted }) { return true }
-            try? await Task.sleep(for: .milliseconds(5))
-        }
-        return false
-    }
-}

@@ -1,39 +1,66 @@
 import Dispatch
 import Gateway
+import Identifiers
+import Node
 import Objects
-import ProcessEngine
 import Records
+import StateMachine
 import StateStore
 import Synchronization
 
-/// Copies the chunks of objects into a backup's folder (decision 173).
-struct ChunkBackup: Sendable {
+/// The chunks of objects, as a part of backups.
+struct ChunkContent: BackupContent {
+    let folderName = ChunkFolder.name
+
+    func copier(into backup: String, pace: CopyPace, services: Services) -> (any BackupCopier)? {
+        services[ChunkExchange.self].map { ChunkBackup($0, folder: backup, pace: pace) }
+    }
+
+    func restore(
+        for states: [GroupID: SQLiteState],
+        from source: RestoreSource,
+        into data: String,
+        progress: Restore.Progress
+    ) throws -> [String] {
+        guard let state = states[ObjectUpkeep.home] else { return [] }
+        let restore =
+            switch source {
+            case .backup(let path): ChunkRestore(backup: path)
+            case .survivors(let services): ChunkRestore(from: services.required(ChunkExchange.self))
+            }
+        return try restore.copy(for: state, into: data, progress: progress)
+    }
+}
+
+/// Copies the chunks of objects into a backup's folder.
+struct ChunkBackup: BackupCopier {
     private let exchange: ChunkExchange
     private let target: ChunkFolder
     private let pace: CopyPace
     /// Blobs get their keys in the order of their commits.
     private var copiedThrough = Key(0)
+    private var listed: [BlobRecord] = []
     private(set) var byteCount: Int64 = 0
 
-    init(_ base: NodeBase, folder: String, pace: CopyPace) {
-        exchange = ChunkExchange(base: base)
+    init(_ exchange: ChunkExchange, folder: String, pace: CopyPace) {
+        self.exchange = exchange
         target = ChunkFolder(in: folder)
         self.pace = pace
     }
 
+    func hold(_ isHeld: Bool) { exchange.store.pins.withLock { $0.holdAll(isHeld) } }
+
     /// The blobs that are not copied yet, whether or not their objects are still there: a restore may go back to when
     /// they were.
-    func list() async throws -> [BlobRecord] {
+    mutating func list() async throws {
         var blobs: [BlobRecord] = []
         try await exchange.forEachRow(of: .blob, after: copiedThrough) { blobs.append(BlobRecord($0)) }
-        return blobs
+        listed = blobs
     }
 
-    mutating func catchUp() async throws { try await copy(list()) }
-
-    mutating func copy(_ blobs: [BlobRecord]) async throws {
+    mutating func copy() async throws {
         let (exchange, target, pace) = (exchange, target, pace)
-        for blob in blobs {
+        for blob in listed {
             for chunk in ChunkName.list(blob.chunks) where try await offload({ !target.has(chunk) }) {
                 try Task.checkCancellation()
                 guard let bytes = try await Self.read(chunk, of: blob, exchange) else { continue }
@@ -56,7 +83,7 @@ struct ChunkBackup: Sendable {
         do {
             return try await exchange.read(chunk)
         } catch BlobFailure.lost(let reason) {
-            let queries = NodeQueries(placed: PlacedQueries(base: exchange.base))
+            let queries = exchange.base.queries
             guard try await queries.row(.object, key: blob.key, consistency: .linearizable) != nil else { return nil }
             throw NodeFailure("\(reason); put the object \(await exchange.name(of: blob.key)) again, or delete it")
         }
@@ -68,8 +95,8 @@ struct ChunkRestore {
     /// Gives the sound bytes of a chunk, or nil.
     let source: (ChunkName) throws -> ChunkBuffer?
 
-    init(from backup: BackupFolder) {
-        let folder = ChunkFolder(in: backup.path)
+    init(backup: String) {
+        let folder = ChunkFolder(in: backup)
         source = { if case .sound(let bytes) = try folder.read($0) { bytes } else { nil } }
     }
 

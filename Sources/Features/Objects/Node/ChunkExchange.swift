@@ -1,10 +1,11 @@
 import ClusterTransport
 import Gateway
 import Identifiers
+import Node
 import Objects
-import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Moves chunks between this node and the others, and reads which ones there should be.
@@ -17,9 +18,9 @@ struct ChunkExchange: Sendable {
     /// So many of the largest fit into an answer between nodes.
     private static let blobsAtOnce = 64
 
-    let base: NodeBase
+    let base: NodeContext
+    let store: ChunkStore
 
-    var store: ChunkStore { base.chunks }
     var connected: Set<NodeID> { base.link?.reach.connected.subtracting([base.node]) ?? [] }
 
     var holders: ChunkHolders {
@@ -36,7 +37,7 @@ struct ChunkExchange: Sendable {
         after key: Key = Key(0),
         _ body: (ViewRow) async throws -> Void
     ) async throws {
-        let queries = NodeQueries(placed: PlacedQueries(base: base))
+        let queries = base.queries
         var last = ViewValue.integer(key.rawValue)
         while true {
             // A search counts all that passes its filter, so the filter does the paging.
@@ -58,7 +59,7 @@ struct ChunkExchange: Sendable {
     /// The object that has a blob, for messages.
     func name(of blob: Key) async -> String {
         let view = View.object
-        let row = try? await NodeQueries(placed: PlacedQueries(base: base)).row(view, key: blob, consistency: .stale)
+        let row = try? await base.queries.row(view, key: blob, consistency: .stale)
         let texts = ["collection", "name", "tenantId"].map { field -> String in
             if case .text(let text)? = row?.values[view.position(field)] { text } else { "?" }
         }
@@ -70,7 +71,7 @@ struct ChunkExchange: Sendable {
     @discardableResult
     func ask(_ request: ChunkRequest, of node: NodeID, timeout: Duration = .seconds(30)) async throws -> [ChunkName] {
         guard node != base.node, let link = base.link else { return try await carryOut(request, for: base.node) }
-        let answer = try await link.request(ForwardedRequest.chunks(request).encoded(), to: node, timeout: timeout)
+        let answer = try await link.request(request.encoded(), to: node, timeout: timeout)
         return try ChunkRequest.answer(decoding: answer).get()
     }
 

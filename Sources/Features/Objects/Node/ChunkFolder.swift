@@ -1,5 +1,6 @@
 import Gateway
 import Glibc
+import Node
 import Objects
 
 /// Chunks as files, in a data folder or a backup. All calls block.
@@ -16,7 +17,7 @@ struct ChunkFolder: Sendable {
         case damaged
     }
 
-    static let name = "objects"
+    static let name = DataFolder.bulkFolderName
 
     let path: String
 
@@ -124,14 +125,14 @@ struct ChunkFolder: Sendable {
 
     /// Deletes what an earlier process has left half written.
     func removeDrafts() {
-        for name in (try? BackupFolder.names(in: incoming)) ?? [] { unlink("\(incoming)/\(name)") }
+        for name in (try? DataFolder.names(in: incoming)) ?? [] { unlink("\(incoming)/\(name)") }
     }
 
     func names() throws -> Set<ChunkName> {
         guard exists else { return [] }
         var names: Set<ChunkName> = []
-        for shelf in try BackupFolder.names(in: path) where shelf.utf8.count == 2 {
-            names.formUnion(try BackupFolder.names(in: "\(path)/\(shelf)").compactMap { ChunkName($0) })
+        for shelf in try DataFolder.names(in: path) where shelf.utf8.count == 2 {
+            names.formUnion(try DataFolder.names(in: "\(path)/\(shelf)").compactMap { ChunkName($0) })
         }
         return names
     }

@@ -1,8 +1,9 @@
 import Gateway
 import Identifiers
 import Logging
+import Node
 import Objects
-import ProcessEngine
+import StateMachine
 import Synchronization
 
 /// Sees to it that this node has the chunks that it should, sound, and no others. It remembers nothing from one round
@@ -21,8 +22,8 @@ struct ChunkKeeper: Sendable {
 
     let exchange: ChunkExchange
 
-    private var base: NodeBase { exchange.base }
-    private var store: ChunkStore { base.chunks }
+    private var base: NodeContext { exchange.base }
+    private var store: ChunkStore { exchange.store }
     private var interval: Duration { .seconds(base.configuration.scanInterval) }
 
     private var outlook: Outlook {
@@ -53,7 +54,7 @@ struct ChunkKeeper: Sendable {
     private func isInUse() async throws -> Bool {
         if try await offload({ store.folder.exists }) { return true }
         let request = SearchRequest(view: .blob, limit: 1)
-        let page = try await NodeQueries(placed: PlacedQueries(base: base)).search(request, consistency: .stale)
+        let page = try await base.queries.search(request, consistency: .stale)
         if page.rows.isEmpty { store.count { ($0.present, $0.missing, $0.lost) = (0, 0, 0) } }
         return !page.rows.isEmpty
     }

@@ -1,10 +1,12 @@
 import Gateway
+import Identifiers
+import Node
 import Objects
-import ProcessEngine
 import Records
+import StateMachine
 
 /// What one node asks of another about chunks. Their bytes go over the bulk stream.
-enum ChunkRequest: Hashable, Sendable {
+enum ChunkRequest: Hashable, PeerRequest {
     /// Fetch this from the sender. Answered once it is durable.
     case hold(ChunkName, upload: Key)
     /// Answered with those of which the receiver has no copy that it thinks sound.
@@ -13,6 +15,8 @@ enum ChunkRequest: Hashable, Sendable {
     case round
     /// The receiver is to leave the cluster. Fails while it has chunks that a holder lacks.
     case handOver
+
+    static let kind: UInt8 = 90
 
     func write(to writer: inout ByteWriter) {
         switch self {
@@ -28,7 +32,7 @@ enum ChunkRequest: Hashable, Sendable {
         }
     }
 
-    init(from reader: inout ByteReader) throws {
+    init(from reader: inout ByteReader, group: GroupID) throws {
         switch try reader.byte() {
         case 0:
             guard let chunk = ChunkName(try reader.string()) else {
@@ -44,7 +48,7 @@ enum ChunkRequest: Hashable, Sendable {
 
     static func encode(_ answer: Result<[ChunkName], BlobFailure>) -> [UInt8] {
         var writer = ByteWriter()
-        writer.write(ForwardedRequest.version)
+        PeerProtocol.writeVersion(to: &writer)
         let (kind, text): (UInt8, String) =
             switch answer {
             case .success(let chunks): (0, ChunkName.joined(chunks))
@@ -58,7 +62,7 @@ enum ChunkRequest: Hashable, Sendable {
 
     static func answer(decoding bytes: [UInt8]) throws -> Result<[ChunkName], BlobFailure> {
         var reader = ByteReader(bytes)
-        try ForwardedRequest.checkVersion(of: "an answer", &reader)
+        try PeerProtocol.checkVersion(of: "an answer", &reader)
         let (kind, text) = (try reader.byte(), try reader.string())
         return kind == 0 ? .success(ChunkName.list(text)) : .failure(kind == 1 ? .diskFull(text) : .unavailable(text))
     }

@@ -1,8 +1,9 @@
 import Gateway
 import Logging
 import NIOPosix
+import Node
 import Objects
-import ProcessEngine
+import StateMachine
 import Synchronization
 
 /// This node's chunks, and what is known of them. What touches the disk blocks.

@@ -1,16 +1,20 @@
-package import Gateway
+import Gateway
 import Identifiers
-package import Objects
+import Node
+import Objects
 import Outcomes
-import ProcessEngine
+import StateMachine
 import Synchronization
 
 /// Stores and reads the content of large objects for clients.
-package struct NodeBlobs: BlobGateway {
+struct NodeBlobs: BlobGateway {
     let exchange: ChunkExchange
-    let commands: NodeCommands
+    /// For how long the chunks of an object stay after it was deleted.
+    let grace: Duration
 
-    package func beginUpload(size: Int64?) async throws -> any BlobUpload {
+    var commands: NodeCommands { exchange.base.commands }
+
+    func beginUpload(size: Int64?) async throws -> any BlobUpload {
         try await offload { try exchange.store.checkSpace(for: size ?? 1) }
         let outcome = await commands.submit(Command(BeginUpload()), options: RequestOptions())
         switch outcome {
@@ -20,7 +24,7 @@ package struct NodeBlobs: BlobGateway {
         }
     }
 
-    package func read(_ chunk: ChunkName) async throws -> ChunkBuffer {
+    func read(_ chunk: ChunkName) async throws -> ChunkBuffer {
         do {
             return try await exchange.read(chunk)
         } catch {
@@ -30,7 +34,7 @@ package struct NodeBlobs: BlobGateway {
         }
     }
 
-    package func reserveMemory(size: Int64?) throws -> any Sendable { try exchange.store.reserveMemory(size: size) }
+    func reserveMemory(size: Int64?) throws -> any Sendable { try exchange.store.reserveMemory(size: size) }
 }
 
 /// Each chunk is written here, and the other holders fetch it from here (decision 172).
@@ -48,7 +52,7 @@ private final class NodeUpload: BlobUpload {
     private let progress = Mutex(Progress())
 
     private var exchange: ChunkExchange { blobs.exchange }
-    var grace: Int64 { exchange.base.configuration.objectGrace.milliseconds }
+    var grace: Int64 { blobs.grace.milliseconds }
 
     init(_ key: Key, _ blobs: NodeBlobs) {
         self.key = key

@@ -1,7 +1,10 @@
-import ArgumentParser
+package import ArgumentParser
+import FeatureKit
 
 /// How a server keeps objects.
-struct ObjectOptions: ParsableArguments {
+package struct ObjectOptions: ParsableArguments, Sendable {
+    static let defaultGrace = Duration.seconds(15 * 60)
+
     @Option(
         name: .long,
         help: ArgumentHelp(
@@ -12,12 +15,14 @@ struct ObjectOptions: ParsableArguments {
     )
     var objectGrace = "15m"
 
-    func validate() throws { _ = try grace() }
+    package init() {}
+
+    package func validate() throws { _ = try grace() }
 
     func grace() throws -> Duration {
-        guard let duration = ServeCommand.duration(objectGrace), duration <= .seconds(30 * 86_400) else {
+        guard let duration = Duration(option: objectGrace), duration <= .seconds(30 * 86_400) else {
             throw ValidationError(
-                "Expected a duration like 15m, up to 30d, for --object-grace, but got '\(objectGrace)'."
+                "--object-grace must be a duration like 15m, and at most 30d."
             )
         }
         return duration

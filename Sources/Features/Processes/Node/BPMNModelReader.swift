@@ -1,12 +1,10 @@
-package import BPMNModel
+import BPMNModel
 import BPMNParsing
-package import ProcessEngine
+import ProcessEngine
 
 /// Reads BPMN files for the engine.
-package struct BPMNModelReader: ModelReader {
-    package init() {}
-
-    package func models(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
+struct BPMNModelReader: ModelReader {
+    func models(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
         guard resourceName.hasSuffix(".bpmn") || resourceName.hasSuffix(".xml") || BundleFile.isNamed(resourceName)
         else {
             throw Rejection(

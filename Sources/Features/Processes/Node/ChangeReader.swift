@@ -1,7 +1,7 @@
 import Gateway
 import Identifiers
-import InstalledModules
 import NIOPosix
+import Node
 import ProcessEngine
 import RaftCore
 import RaftLog
@@ -17,11 +17,11 @@ final class ChangeReader: Sendable {
     private static let bytesPerVisit = 32 << 20
 
     private let runner: GroupRunner
-    private let base: NodeBase
+    private let base: NodeContext
     /// The tally, and the last entry that it has seen.
     private let state = Mutex<(tally: ChangeTally, position: LogIndex?)>((ChangeTally(), nil))
 
-    init(_ runner: GroupRunner, _ base: NodeBase) {
+    init(_ runner: GroupRunner, _ base: NodeContext) {
         self.runner = runner
         self.base = base
     }
@@ -33,11 +33,11 @@ final class ChangeReader: Sendable {
     }
 
     private func read(after: LogIndex, through: LogIndex) throws -> ChangeRound {
-        let pool = runner.readers.withLock { $0?.pool }
+        let pool = runner.readerPool
         let saved = runner.view.withLock { $0.durableAppliedIndex }
         return try state.withLock { state in
             let isContinued = state.position == after
-            let replay = EntryReplay(catalogue: .installed)
+            let replay = EntryReplay(catalogue: base.configuration.installation.catalogue)
             state.position = nil
             if !isContinued {
                 // Rows that were made since the last save cannot be looked up.

@@ -1,5 +1,6 @@
 import Gateway
 import Identifiers
+import Node
 import ProcessEngine
 import RaftCore
 import Records
@@ -17,7 +18,7 @@ actor GroupChanges {
     private static let reach: UInt64 = 4_096
 
     private let runner: GroupRunner
-    private let base: NodeBase
+    private let base: NodeContext
     private var rounds: [ChangeRound] = []
     /// The last entry that was read; nil while that is not known.
     private var position: LogIndex?
@@ -26,7 +27,7 @@ actor GroupChanges {
     /// From when on a listener that is behind what is kept may be served; nil while one is.
     private var nextCatchUp: ContinuousClock.Instant? = .now
 
-    init(_ runner: GroupRunner, _ base: NodeBase) {
+    init(_ runner: GroupRunner, _ base: NodeContext) {
         self.runner = runner
         self.base = base
     }
@@ -88,10 +89,8 @@ actor GroupChanges {
     }
 
     private func askAnother(after: LogIndex?) async -> [ChangeRound] {
-        let (sight, directory) = (runner.sight, base.groups.placement.directory.withLock { $0 })
-        let nodes = (sight.leader.map { [$0] } ?? []) + sight.members.voters.filter { $0 != sight.leader }
-        let payload = ForwardedRequest.changesWanted(group: runner.group, after: after).encoded()
-        for node in nodes where node != base.node && directory.isPresent(node) {
+        let payload = ChangesRequest(group: runner.group, after: after).encoded()
+        for node in base.peers(having: runner) {
             guard let answer = try? await base.link?.request(payload, to: node, timeout: .seconds(1)) else { continue }
             var reader = ByteReader(answer)
             if let rounds = try? reader.list({ try ChangeRound(from: &$0) }) { return rounds }

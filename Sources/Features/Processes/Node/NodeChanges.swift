@@ -1,20 +1,31 @@
 import ClusterTransport
-package import Gateway
-package import Identifiers
+import Gateway
+import Identifiers
+import Node
 import Records
 
 /// Tells what has changed in all groups of instances, on this node or not.
-package struct NodeChanges: ChangeGateway {
+struct NodeChanges: ChangeGateway, NodeService {
     private let groups: NodeGroups
     /// By the number of the group.
     private let feeds: [GroupChanges]
 
-    init(_ base: NodeBase) {
+    init(_ base: NodeContext) {
         groups = base.groups
         feeds = base.groups.possible.map { GroupChanges($0, base) }
     }
 
-    package func changes(after positions: [GroupID: LogIndex]) async -> [ChangeRound] {
+    func register(in services: inout Services) { services[(any ChangeGateway).self] = self }
+
+    var peerHandlers: [PeerHandler] {
+        [
+            PeerHandler(ChangesRequest.self) { request, incoming in
+                Task { await answer(incoming, group: request.group, after: request.after) }
+            }
+        ]
+    }
+
+    func changes(after positions: [GroupID: LogIndex]) async -> [ChangeRound] {
         var rounds: [ChangeRound] = []
         for runner in groups.instances {
             rounds += await feeds[Int(runner.group.rawValue)].changes(after: positions[runner.group])
@@ -23,7 +34,7 @@ package struct NodeChanges: ChangeGateway {
     }
 
     /// Answers a node that has no replica of the group. Nothing is passed on a second time.
-    func answer(_ incoming: IncomingRequest, group: GroupID, after: LogIndex?) async {
+    private func answer(_ incoming: IncomingRequest, group: GroupID, after: LogIndex?) async {
         guard group != .cluster, let runner = groups[group], runner.isHosted, !runner.isElsewhere,
             (after?.rawValue ?? 0) <= UInt64(Int64.max)
         else { return incoming.refuse() }
@@ -32,5 +43,21 @@ package struct NodeChanges: ChangeGateway {
         writer.write(UInt64(rounds.count))
         for round in rounds { round.write(to: &writer) }
         incoming.reply(writer.bytes)
+    }
+}
+
+/// From a node that has no replica of the group, and clients that listen.
+struct ChangesRequest: Hashable {
+    let group: GroupID
+    let after: LogIndex?
+}
+
+extension ChangesRequest: PeerRequest {
+    static let kind: UInt8 = 80
+
+    func write(to writer: inout ByteWriter) { writer.write(after) { $0.write($1) } }
+
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        self.init(group: group, after: try reader.optional { try $0.logIndex() })
     }
 }

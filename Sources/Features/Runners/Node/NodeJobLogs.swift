@@ -1,30 +1,49 @@
-package import Gateway
+import ClusterTransport
+import Gateway
 import Identifiers
+import Node
 import RaftCore
 import Records
 import ReplicaCore
 
 /// Keeps pieces of logs on this node, and fetches those of the others.
-extension NodeInspection: JobLogGateway {
+struct NodeJobLogs: JobLogGateway, NodeService {
     private static let diskPatience = Duration.seconds(10)
 
-    package func append(_ frames: [UInt8], at place: JobLogPart, length: Int64) async throws(JobLogRefusal) {
-        var place = place
-        place.node = base.node.rawValue
-        if let refusal = await base.jobLogs.append(frames, at: place, length: length) { throw refusal }
+    let base: NodeContext
+    let shelf: JobLogShelf
+
+    func register(in services: inout Services) { services[(any JobLogGateway).self] = self }
+
+    var peerHandlers: [PeerHandler] {
+        [
+            PeerHandler(LogPartsRequest.self) { request, incoming in
+                Task { incoming.reply(await partsAnswer(of: request.key)) }
+            },
+            PeerHandler(LogPartRequest.self) { request, incoming in
+                Task { incoming.reply(await partAnswer(request.name, from: request.start)) }
+            },
+        ]
     }
 
-    package func parts(of key: Int64?) async -> (parts: [JobLogPart], silent: [UInt64]) {
+    func append(_ frames: [UInt8], at place: JobLogPart, length: Int64) async throws(JobLogRefusal) {
+        var place = place
+        place.node = base.node.rawValue
+        if let refusal = await shelf.append(frames, at: place, length: length) { throw refusal }
+    }
+
+    func parts(of key: Int64?) async -> (parts: [JobLogPart], silent: [UInt64]) {
         await withTaskGroup(of: (NodeID, [JobLogPart]?).self) { group in
             for node in base.groups.membership.configuration.allMembers where node != base.node {
                 group.addTask {
-                    let parts = try? await ask(node, .logPartsWanted(key: key), patience: Self.diskPatience) {
+                    let request = LogPartsRequest(key: key).encoded()
+                    let parts = try? await base.ask(node, request, timeout: Self.diskPatience) {
                         try $0.list { try JobLogPart(from: &$0) }
                     }
                     return (node, parts)
                 }
             }
-            var (parts, silent) = (await base.jobLogs.parts(of: key), [UInt64]())
+            var (parts, silent) = (await shelf.parts(of: key), [UInt64]())
             for await (node, theirs) in group {
                 if let theirs { parts += theirs } else { silent.append(node.rawValue) }
             }
@@ -32,18 +51,19 @@ extension NodeInspection: JobLogGateway {
         }
     }
 
-    package func read(_ name: String, of node: UInt64, from start: Int64) async throws(InspectionFailure) -> (
+    func read(_ name: String, of node: UInt64, from start: Int64) async throws(InspectionFailure) -> (
         part: JobLogPart, bytes: [UInt8]
     )? {
-        if NodeID(node) == base.node { return await base.jobLogs.read(name, from: start) }
-        return try await ask(NodeID(node), .logPartWanted(name: name, start: start), patience: Self.diskPatience) {
+        if NodeID(node) == base.node { return await shelf.read(name, from: start) }
+        let request = LogPartRequest(name: name, start: start).encoded()
+        return try await base.ask(NodeID(node), request, timeout: Self.diskPatience) {
             try $0.optional { (part: try JobLogPart(from: &$0), bytes: try $0.byteArray()) }
         }
     }
 
     /// For another node.
     func partsAnswer(of key: Int64?) async -> [UInt8] {
-        let parts = await base.jobLogs.parts(of: key)
+        let parts = await shelf.parts(of: key)
         var writer = ByteWriter()
         writer.write(UInt64(parts.count))
         for part in parts { part.write(to: &writer) }
@@ -53,10 +73,41 @@ extension NodeInspection: JobLogGateway {
     /// For another node.
     func partAnswer(_ name: String, from start: Int64) async -> [UInt8] {
         var writer = ByteWriter()
-        writer.write(await base.jobLogs.read(name, from: start)) { writer, found in
+        writer.write(await shelf.read(name, from: start)) { writer, found in
             found.part.write(to: &writer)
             writer.write(found.bytes)
         }
         return writer.bytes
+    }
+}
+
+/// Asks which parts of logs a node has.
+struct LogPartsRequest: Hashable {
+    let key: Int64?
+}
+
+extension LogPartsRequest: PeerRequest {
+    static let kind: UInt8 = 160
+
+    func write(to writer: inout ByteWriter) { writer.write(key) }
+    init(from reader: inout ByteReader, group: GroupID) throws { key = try reader.optional { try $0.int64() } }
+}
+
+/// Asks for the next bytes of one part.
+struct LogPartRequest: Hashable {
+    let name: String
+    let start: Int64
+}
+
+extension LogPartRequest: PeerRequest {
+    static let kind: UInt8 = 161
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(name)
+        writer.write(start)
+    }
+
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        (name, start) = (try reader.string(), try reader.int64())
     }
 }

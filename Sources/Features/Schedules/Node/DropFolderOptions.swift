@@ -1,11 +1,12 @@
-import ArgumentParser
+package import ArgumentParser
 import DropFolders
 import Foundation
+import Gateway
 import Logging
-import Node
+package import Node
 
 /// Where this node looks for files that trigger schedules.
-struct DropFolderOptions: ParsableArguments {
+package struct DropFolderOptions: ParsableArguments, Sendable {
     @Option(
         help: ArgumentHelp(
             "An existing folder. Each schedule that takes files gets a folder of its name in it.",
@@ -15,19 +16,29 @@ struct DropFolderOptions: ParsableArguments {
     )
     var dropFolder: String?
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         var isFolder: ObjCBool = false
         guard let dropFolder,
             !FileManager.default.fileExists(atPath: dropFolder, isDirectory: &isFolder) || !isFolder.boolValue
         else { return }
         throw ValidationError("Expected an existing folder for --drop-folder, but '\(dropFolder)' is none.")
     }
+}
 
-    /// Nil without the option.
-    func watch(for node: ThalwegNode, logger: Logger) -> Task<Void, Never>? {
-        guard let dropFolder else { return nil }
-        let root = URL(fileURLWithPath: dropFolder).absoluteURL.standardized.path
-        let folders = DropFolders(root: root, commands: node.commands, queries: node.queries, logger: logger)
-        return Task { await folders.run() }
+extension SchedulesFeature {
+    package func nodeService(on node: NodeContext) -> (any NodeService)? {
+        guard let folder = node.configuration.options[DropFolderOptions.self]?.dropFolder else { return nil }
+        return DropFolderService(root: URL(fileURLWithPath: folder).absoluteURL.standardized.path, node: node)
+    }
+}
+
+private struct DropFolderService: NodeService {
+    let root: String
+    let node: NodeContext
+
+    func run() async {
+        await DropFolders(root: root, commands: node.commands, queries: node.queries, logger: node.logger).run()
     }
 }

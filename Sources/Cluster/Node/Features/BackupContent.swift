@@ -1,0 +1,64 @@
+package import Gateway
+package import Identifiers
+package import StateStore
+
+/// Files that a feature keeps outside the replicated state, and that the state refers to.
+package protocol BackupContent: Sendable {
+    /// Of the folder with the files, both in a data folder and in a backup.
+    var folderName: String { get }
+
+    /// - Parameter services: those that the running node's features have registered.
+    func copier(into backup: String, pace: CopyPace, services: Services) -> (any BackupCopier)?
+
+    /// Copies the files that restored states refer to into their new data folder. Blocks.
+    ///
+    /// - Returns: names of what is missing or damaged.
+    func restore(
+        for states: [GroupID: SQLiteState],
+        from source: RestoreSource,
+        into data: String,
+        progress: Restore.Progress
+    ) throws -> [String]
+}
+
+/// Where a restore finds a feature's files.
+package enum RestoreSource {
+    case backup(path: String)
+    /// On the survivors of a lost majority, through the services of the one that was opened.
+    case survivors(Services)
+}
+
+/// Copies a feature's files into one backup, in as many rounds as its log is archived.
+package protocol BackupCopier: Sendable {
+    /// Copied so far.
+    var byteCount: Int64 { get }
+
+    /// While files are held, none is deleted.
+    func hold(_ isHeld: Bool)
+    /// Notes the files that the committed state refers to and that are not copied yet.
+    mutating func list() async throws
+    /// Copies the files that were listed last.
+    mutating func copy() async throws
+}
+
+/// The copiers of all features, as one.
+struct ContentBackup: BackupCopier {
+    private var copiers: [any BackupCopier]
+
+    init(_ access: ReplicaAccess, folder: String, pace: CopyPace) {
+        copiers = access.base.configuration.installation.backupContents.compactMap {
+            $0.copier(into: folder, pace: pace, services: access.services)
+        }
+    }
+
+    var byteCount: Int64 { copiers.reduce(0) { $0 + $1.byteCount } }
+
+    func hold(_ isHeld: Bool) { for copier in copiers { copier.hold(isHeld) } }
+    mutating func list() async throws { for place in copiers.indices { try await copiers[place].list() } }
+    mutating func copy() async throws { for place in copiers.indices { try await copiers[place].copy() } }
+
+    mutating func catchUp() async throws {
+        try await list()
+        try await copy()
+    }
+}

@@ -1,0 +1,77 @@
+package import Gateway
+package import Identifiers
+package import Logging
+package import NIOPosix
+package import RaftLog
+import RaftCore
+package import Records
+import ReplicaCore
+package import StateStore
+import Synchronization
+
+/// What a `NodeService` may use of its node.
+package struct NodeContext: Sendable {
+    package let commands: NodeCommands
+    package let vitals: NodeVitals
+    let base: NodeBase
+    let files: GroupFiles
+    let right: LeadershipRight
+    let timeWatch: TimeWatch
+
+    package var configuration: NodeConfiguration { base.configuration }
+    package var node: NodeID { base.node }
+    package var folder: DataFolder { base.folder }
+    package var clock: NodeClock { base.clock }
+    package var logger: Logger { base.logger }
+    package var groups: NodeGroups { base.groups }
+    package var queries: NodeQueries { NodeQueries(placed: PlacedQueries(base: base)) }
+    /// For reads that block.
+    package var queryThreads: NIOThreadPool { base.queryThreads }
+    /// Only for reading.
+    package var log: any DurableLog { base.log }
+
+    /// The saved states of the groups that this node has a replica of.
+    package var savedStates: [(group: GroupID, file: StateFile)] {
+        files.all.map { ($0, $1.folder.file(of: $1.generation)) }
+    }
+
+    // MARK: Health
+
+    /// What is damaged in this node's files; nil if nothing is.
+    package var fileDamage: String? { base.damages.trouble ?? vitals.damage }
+    /// Why timers do not run; nil if they do.
+    package var timeTrouble: String? { timeWatch.trouble }
+
+    /// A node does not lead while its disk is stalled.
+    package func setDiskStalled(_ isStalled: Bool) { right.set(.disk, isRaised: isStalled) }
+
+    // MARK: Other nodes
+
+    /// Nil for a node that is alone.
+    package var link: ClusterLink? { base.link }
+    /// Of the nodes that have one.
+    package var sites: [NodeID: String] { link?.sites.labels.compactMapValues(\.site) ?? [:] }
+
+    /// The other nodes that are up and have a group, its leader first.
+    package func peers(having runner: GroupRunner) -> [NodeID] {
+        let (sight, directory) = (runner.sight, groups.placement.directory.withLock { $0 })
+        let nodes = (sight.leader.map { [$0] } ?? []) + sight.members.voters.filter { $0 != sight.leader }
+        return nodes.filter { $0 != node && directory.isPresent($0) }
+    }
+
+    /// Sends a request to another member, and reads its answer.
+    package func ask<Value>(
+        _ member: NodeID,
+        _ request: [UInt8],
+        timeout: Duration,
+        read: (inout ByteReader) throws -> Value
+    ) async throws(InspectionFailure) -> Value {
+        guard let link, groups.membership.configuration.allMembers.contains(member) else { throw .noMember }
+        do {
+            var reader = ByteReader(try await link.request(request, to: member, timeout: timeout))
+            return try read(&reader)
+        } catch {
+            throw .unreachable(reason: "\(error)")
+        }
+    }
+}

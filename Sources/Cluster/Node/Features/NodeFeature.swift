@@ -1,0 +1,30 @@
+package import StateMachine
+
+/// What a feature adds to every node. Each part is optional.
+package protocol NodeFeature: Sendable {
+    /// Replicated records, events and commands.
+    var module: Module? { get }
+    /// Files outside the replicated state that backups must include.
+    var backupContent: (any BackupContent)? { get }
+    /// Exactly one feature has it: the one that keeps the instances.
+    var coordinator: (any GroupCoordinator)? { get }
+
+    /// Adds what the module's runtime needs from outside the state. Called once for each group.
+    ///
+    /// - Parameter configuration: nil during a restore, which executes no commands.
+    func prepare(_ environment: inout ModuleEnvironment, for configuration: NodeConfiguration?)
+
+    /// Called before the node's groups run. The service must not start threads or tasks yet.
+    ///
+    /// - Throws: why the node cannot start, in words for the operator.
+    func nodeService(on node: NodeContext) throws -> (any NodeService)?
+}
+
+extension NodeFeature {
+    package var module: Module? { nil }
+    package var backupContent: (any BackupContent)? { nil }
+    package var coordinator: (any GroupCoordinator)? { nil }
+
+    package func prepare(_ environment: inout ModuleEnvironment, for configuration: NodeConfiguration?) {}
+    package func nodeService(on node: NodeContext) throws -> (any NodeService)? { nil }
+}

@@ -1,0 +1,65 @@
+package import ClusterTransport
+package import Gateway
+package import Identifiers
+package import StateMachine
+
+/// The part of a feature that runs on every node, beside the replicated state. Each part is optional.
+package protocol NodeService: Sendable {
+    /// Offers what routes and backups look up by type.
+    func register(in services: inout Services)
+
+    /// Called once the groups run, also on a survivor that is opened for a recovery.
+    func start()
+    /// Background work of a node that serves clients. The task is cancelled when the node stops.
+    func run() async
+    /// Called on SIGHUP.
+    func reload()
+    /// Called before the groups stop. Must not block.
+    func stop()
+
+    /// Answers to the requests of this service on other nodes.
+    var peerHandlers: [PeerHandler] { get }
+    /// Answers another node's download of a file; nil if the file is not this service's. May block.
+    func serve(_ request: BulkRequest) -> BulkAnswer?
+    /// Called when a replica of the group starts on this node.
+    func observer(of group: GroupID) -> (any StateObserver)?
+    /// In the Prometheus text format.
+    var metricsText: String { get }
+    /// Why a node may not leave the cluster yet; nil if it may.
+    func obstacle(toRemoving node: NodeID, timeout: Duration) async -> String?
+}
+
+extension NodeService {
+    package func register(in services: inout Services) {}
+    package func start() {}
+    package func run() async {}
+    package func reload() {}
+    package func stop() {}
+    package var peerHandlers: [PeerHandler] { [] }
+    package func serve(_ request: BulkRequest) -> BulkAnswer? { nil }
+    package func observer(of group: GroupID) -> (any StateObserver)? { nil }
+    package var metricsText: String { "" }
+    package func obstacle(toRemoving node: NodeID, timeout: Duration) async -> String? { nil }
+}
+
+/// Copies something from a group's state for other threads. It runs on the group's thread after every turn, and before
+/// a read barrier opens, so it must return at once when nothing has changed. It is not called on a damaged state.
+package protocol StateObserver: AnyObject {
+    func observe(_ replica: ObservedReplica)
+}
+
+/// A replica as a `StateObserver` sees it. Valid only during the call.
+package struct ObservedReplica {
+    package let state: any GroupState
+    package let appliedIndex: LogIndex
+    /// Changes when a snapshot or a repair replaces the state.
+    package let generation: UInt64
+    /// Whether the state also has effects that are not committed yet.
+    package let hasOpenBatch: Bool
+    /// The term, if this node leads the group and has applied all earlier entries.
+    package let ledTerm: Term?
+}
+
+extension [any NodeService] {
+    var registered: Services { reduce(into: Services()) { $1.register(in: &$0) } }
+}

@@ -1,0 +1,50 @@
+import ClusterCertificates
+package import Gateway
+import Identifiers
+package import Synchronization
+
+/// What the parts of a node report to whoever monitors its health. Reading it never touches a disk.
+package final class NodeVitals: Sendable {
+    /// As last measured.
+    package let figures = Mutex(NodeFigures(startTime: NodeClock.wall.rawValue))
+    /// The folder; nil for a node that is alone.
+    private let certificates: String?
+    private let clock: NodeClock
+    private let expiry = Mutex<Int64?>(nil)
+    private let backups = Mutex<(service: BackupService, since: WallTime)?>(nil)
+    private let damageChecks = Mutex<[@Sendable () -> String?]>([])
+
+    init(certificates: String?, clock: NodeClock) {
+        self.certificates = certificates
+        self.clock = clock
+        readCertificates()
+    }
+
+    /// - Parameter check: says what a service has lost of its files, or nil. Must not block.
+    package func watchDamage(_ check: @escaping @Sendable () -> String?) { damageChecks.withLock { $0.append(check) } }
+
+    var damage: String? { damageChecks.withLock { $0 }.compactMap { $0() }.first }
+
+    /// From now on this node is expected to have recent backups, if it has a schedule for them.
+    func watch(_ service: BackupService) { backups.withLock { $0 = (service, clock.now) } }
+
+    /// Nil without a schedule for backups.
+    package var backupAgeSeconds: Int64? {
+        guard let (service, since) = backups.withLock({ $0 }) else { return nil }
+        let status = service.status
+        guard status.interval != nil else { return nil }
+        return (clock.now - (status.backups.last?.time ?? since)) / 1_000
+    }
+
+    /// When the certificates in use stop working, in seconds since 1970.
+    package var certificateExpiry: Int64? { expiry.withLock { $0 } }
+
+    /// Called when certificates are taken into use: a renewed file that was never loaded does not help.
+    func readCertificates() {
+        guard let certificates, let all = try? CertificateSummary.read(certificates) else { return }
+        let own = all.filter { $0.subject?.nodeID != nil }.compactMap { $0.notAfter }.min()
+        // While an authority is being replaced, the old one is listed beside the new one.
+        let authority = all.filter { $0.subject?.nodeID == nil }.compactMap { $0.notAfter }.max()
+        expiry.withLock { $0 = [own, authority].compactMap { $0 }.min() }
+    }
+}

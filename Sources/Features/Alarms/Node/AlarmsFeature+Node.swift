@@ -1,0 +1,89 @@
+import Alarms
+package import ArgumentParser
+import ClusterTransport
+import Gateway
+import Health
+import Identifiers
+package import Node
+import Records
+import StateMachine
+import Synchronization
+
+extension AlarmsFeature {
+    package func nodeService(on node: NodeContext) throws -> (any NodeService)? {
+        NodeHealth(runner: try HealthRunner(node), sensors: HealthSensors(node), groups: node.groups)
+    }
+}
+
+/// The alarms' options of `serve`.
+package struct AlarmOptions: ParsableArguments, Sendable {
+    @Option(
+        help: ArgumentHelp(
+            "A JSON file that says where alarms are sent: see docs/alarms.md. Read again on SIGHUP.",
+            valueName: "file"
+        ),
+        completion: .file()
+    )
+    var alarms: String?
+
+    package init() {}
+}
+
+extension NodeHealth: NodeService {
+    func register(in services: inout Services) { services[(any HealthGateway).self] = self }
+
+    func start() {
+        sensors.start()
+        runner.start(sensors)
+    }
+
+    func reload() { runner.reloadSettings() }
+
+    func stop() {
+        runner.stop()
+        sensors.stop()
+    }
+
+    var peerHandlers: [PeerHandler] {
+        [
+            PeerHandler(HeartbeatRequest.self) { request, incoming in
+                runner.receive(request.heartbeat, from: incoming.peer)
+                incoming.reply([])
+            }
+        ]
+    }
+
+    func observer(of group: GroupID) -> (any StateObserver)? { group == .cluster ? AlarmObserver(runner) : nil }
+}
+
+/// How the sender is and what it sees; answered with nothing.
+struct HeartbeatRequest: Hashable {
+    let heartbeat: Heartbeat
+}
+
+extension HeartbeatRequest: PeerRequest {
+    static let kind: UInt8 = 40
+
+    func write(to writer: inout ByteWriter) { heartbeat.write(to: &writer) }
+    init(from reader: inout ByteReader, group: GroupID) throws { heartbeat = try Heartbeat(from: &reader) }
+}
+
+/// Publishes the committed alarms.
+private final class AlarmObserver: StateObserver {
+    private let runner: HealthRunner
+    /// Of the state that they were last read from.
+    private var read: (index: LogIndex, generation: UInt64) = (.zero, 0)
+
+    init(_ runner: HealthRunner) { self.runner = runner }
+
+    func observe(_ replica: ObservedReplica) {
+        guard !replica.hasOpenBatch else { return }
+        if read != (replica.appliedIndex, replica.generation) {
+            // The scan reports what cannot be read; the last alarms stay until then.
+            guard let book = try? AlarmBook(reading: replica.state) else { return }
+            read = (replica.appliedIndex, replica.generation)
+            runner.committed.withLock { $0.book = book }
+        }
+        if let term = replica.ledTerm { runner.committed.withLock { $0.ledTerm = term } }
+    }
+}

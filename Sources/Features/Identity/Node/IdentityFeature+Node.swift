@@ -1,0 +1,54 @@
+import ClusterTransport
+import Gateway
+import Identifiers
+import Identity
+package import Node
+import Records
+import StateMachine
+import Synchronization
+
+extension IdentityFeature {
+    package func nodeService(on node: NodeContext) -> (any NodeService)? {
+        NodeIdentities(runner: node.groups.cluster, node: node.node, link: node.link)
+    }
+}
+
+extension NodeIdentities: NodeService {
+    func register(in services: inout Services) { services[(any IdentityGateway).self] = self }
+
+    var peerHandlers: [PeerHandler] {
+        [PeerHandler(ConfirmIdentities.self) { _, incoming in Task { incoming.reply([await self.confirm() ? 1 : 0]) } }]
+    }
+
+    func observer(of group: GroupID) -> (any StateObserver)? { group == .cluster ? IdentityObserver(self) : nil }
+}
+
+/// Answered once the node checks requests against all changes of identities that are committed by now.
+struct ConfirmIdentities: Hashable {}
+
+extension ConfirmIdentities: PeerRequest {
+    static let kind: UInt8 = 70
+
+    func write(to writer: inout ByteWriter) {}
+    init(from reader: inout ByteReader, group: GroupID) {}
+}
+
+/// Publishes the committed identities. They are read again only when their version has changed.
+private final class IdentityObserver: StateObserver {
+    private let identities: NodeIdentities
+    /// Of the state that they were last read from.
+    private var read: (version: Int64, generation: UInt64) = (0, 0)
+
+    init(_ identities: NodeIdentities) { self.identities = identities }
+
+    func observe(_ replica: ObservedReplica) {
+        // The scan reports what cannot be read. Until then nothing is confirmed.
+        guard let version = try? IdentityBook.version(in: replica.state) else { return }
+        if read != (version, replica.generation) {
+            guard !replica.hasOpenBatch, let book = try? IdentityBook(reading: replica.state) else { return }
+            read = (version, replica.generation)
+            identities.committed.withLock { $0.book = book }
+        }
+        identities.committed.withLock { [applied = replica.appliedIndex] in $0.index = applied }
+    }
+}

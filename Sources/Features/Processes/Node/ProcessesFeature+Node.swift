@@ -1,0 +1,33 @@
+package import ArgumentParser
+import Gateway
+package import Node
+import ProcessEngine
+package import StateMachine
+
+extension ProcessesFeature {
+    package var coordinator: (any GroupCoordinator)? { EngineCoordinator() }
+
+    package func prepare(_ environment: inout ModuleEnvironment, for configuration: NodeConfiguration?) {
+        var limits = EngineLimits()
+        // A partition of the history stays a little longer than its instances.
+        let retention = 2 * 1_000 * min(configuration?.historyRetention.components.seconds ?? 0, 3_155_760_000)
+        limits.deletionRetention = max(limits.deletionRetention, retention)
+        environment[EngineEnvironment.self] = EngineEnvironment(
+            modelReader: BPMNModelReader(),
+            timeZoneRules: SystemTimeZones(),
+            limits: limits,
+            trappingElementIDs: Set(configuration?.options[EngineOptions.self]?.trapElement ?? [])
+        )
+    }
+
+    package func nodeService(on node: NodeContext) -> (any NodeService)? { NodeChanges(node) }
+}
+
+/// The engine's options of `serve`.
+package struct EngineOptions: ParsableArguments, Sendable {
+    /// For tests: see `EngineEnvironment`.
+    @Option(name: .long, help: .hidden)
+    var trapElement: [String] = []
+
+    package init() {}
+}

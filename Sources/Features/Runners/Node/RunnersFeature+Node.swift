@@ -1,0 +1,31 @@
+package import ArgumentParser
+import Gateway
+package import Node
+
+extension RunnersFeature {
+    package func nodeService(on node: NodeContext) -> (any NodeService)? {
+        let options = node.configuration.options[JobLogOptions.self]
+        let shelf = JobLogShelf(
+            folder: "\(node.folder.path)/job-logs",
+            retention: node.configuration.historyRetention,
+            room: Int64(options?.jobLogMegabytes ?? JobLogOptions.defaultMegabytes) << 20
+        )
+        return NodeJobLogs(base: node, shelf: shelf)
+    }
+}
+
+/// The options of `serve` for the logs of jobs.
+package struct JobLogOptions: ParsableArguments, Sendable {
+    static let defaultMegabytes = 4_096
+
+    @Option(help: ArgumentHelp("What this node keeps of the whole logs of jobs, compressed.", valueName: "number"))
+    var jobLogMegabytes = Self.defaultMegabytes
+
+    package init() {}
+
+    package func validate() throws {
+        guard (0...1 << 30).contains(jobLogMegabytes) else {
+            throw ValidationError("--job-log-megabytes must be between 0 and \(1 << 30).")
+        }
+    }
+}
