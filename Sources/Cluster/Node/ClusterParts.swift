@@ -4,6 +4,7 @@ import Gateway
 import Identifiers
 import Logging
 import StateMachine
+import StateStore
 
 /// What a node of a cluster has beside what a node that is alone has, too.
 struct ClusterParts: Sendable {
@@ -57,7 +58,7 @@ struct ClusterParts: Sendable {
                 comparison: base.comparisonAnswers,
                 queries: PlacedQueries(base: base),
                 inspection: NodeInspection(context: context),
-                catalogue: link.catalogue,
+                catalogue: link.schema.catalogue,
                 handlers: PeerRequests.handlers(of: services),
                 reports: base.reports,
                 clock: base.clock,

@@ -1,6 +1,6 @@
-import ClusterState
 import Gateway
 import Identifiers
+import InstanceRecords
 import Logging
 import RaftCore
 import RaftLog

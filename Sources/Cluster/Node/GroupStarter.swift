@@ -65,7 +65,7 @@ struct GroupStarter {
             path: "\(folder.path)/state",
             historyPath: hasHistory ? "\(folder.path)/history" : nil,
             group: group,
-            schema: Schema(configuration.catalogue)
+            schema: configuration.installation.schema
         )
     }
 

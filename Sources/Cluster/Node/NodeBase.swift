@@ -30,7 +30,7 @@ struct NodeBase: Sendable {
         let clock = NodeClock(ahead: configuration.clockAhead)
         let node = NodeID(folder.identity.nodeID)
         let link = try settings.map {
-            try ClusterLink($0, node: node, folder: folder, catalogue: configuration.catalogue, logger: logger)
+            try ClusterLink($0, node: node, folder: folder, schema: configuration.installation.schema, logger: logger)
         }
         let count = try GroupCount.settle(folder, settings, wanted: configuration.groups)
         let placement = KnownPlacement(

@@ -30,6 +30,8 @@ package struct NodeConfiguration: Sendable {
     package var openBatches: Int?
     /// Seconds from the beginning of one scan of all files to that of the next, at least.
     package var scanInterval: Double
+    /// Whether tenants are kept apart, so that no metric may show a name that one of them chose.
+    package var hasTenants = false
     /// Filled by whoever writes the log.
     package var recentLog = RecentLog()
     /// How fast snapshots are made and fetched for replicas that move.

@@ -4,6 +4,7 @@ package import Outcomes
 import RaftCore
 package import ReplicaCore
 import StateMachine
+import StateStore
 import Synchronization
 
 /// Where those wait who want something of a group. `Requests` decides; this knows who they are, and does what it says.
@@ -190,9 +191,9 @@ package final class RequestDesk: Sendable {
         let payload = ForwardedRequest.errand(group: group, errand).encoded()
         link.ask(payload, of: node, timeout: timeout, as: ticket) { result in
             guard case .success(let bytes) = result, bytes.count > Self.largeAnswer else {
-                return finish(ForwardedAnswer.outcome(result, of: node, by: link.catalogue))
+                return finish(ForwardedAnswer.outcome(result, of: node, by: link.schema.catalogue))
             }
-            Task { finish(ForwardedAnswer.outcome(result, of: node, by: link.catalogue)) }
+            Task { finish(ForwardedAnswer.outcome(result, of: node, by: link.schema.catalogue)) }
         }
     }
 }

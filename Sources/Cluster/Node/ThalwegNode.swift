@@ -10,9 +10,12 @@ import Synchronization
 
 /// A running node: its parts, and the ways in.
 package final class ThalwegNode: Sendable {
-    /// The node's gateways and those of its features, each under its protocol.
+    package let commands: NodeCommands
+    package let queries: NodeQueries
+    package let status: NodeStatus
+    package let administration: NodeAdministration
+    /// What the features' services have registered, and the node's `InspectionGateway`.
     package let services: Services
-    private let administration: NodeAdministration
     private let parts: NodeParts
     /// What the node does in the background.
     private let tasks: [Task<Void, Never>]
@@ -29,7 +32,8 @@ package final class ThalwegNode: Sendable {
         let backups = configuration.backups.map { BackupService($0, access: parts.replicaAccess) }
         backups?.start()
         if let backups { context.vitals.watch(backups) }
-        let status = NodeStatus(
+        (commands, queries) = (context.commands, context.queries)
+        status = NodeStatus(
             configuration: configuration,
             folder: base.folder,
             port: port,
@@ -58,10 +62,6 @@ package final class ThalwegNode: Sendable {
             services: parts.services
         )
         var services = parts.services.registered
-        services[(any CommandGateway).self] = context.commands
-        services[(any QueryGateway).self] = context.queries
-        services[(any StatusGateway).self] = status
-        services[(any ClusterAdministration).self] = administration
         services[(any InspectionGateway).self] = NodeInspection(context: context)
         self.services = services
         tasks = Self.startTasks(parts, administration)
@@ -112,6 +112,7 @@ package final class ThalwegNode: Sendable {
     ) async throws {
         let results = try await StateReset.run(
             dataFolder: configuration.dataFolder,
+            with: configuration.installation,
             members: nil,
             scope: scope,
             timeout: .seconds(600),

@@ -1,13 +1,11 @@
 package import CommandLineClient
 package import Console
 package import HTTPAPI
-package import StateMachine
+package import Node
 
 /// What a feature adds to the product. Every part is optional, and is computed only when needed: a server builds no
-/// subcommands, and the client no routes.
-package protocol Feature: Sendable {
-    /// Replicated records, events and commands.
-    var module: Module? { get }
+/// subcommands, and the client no routes. `NodeFeature` has the module and the node service.
+package protocol Feature: NodeFeature {
     /// Top-level commands of `thalweg`.
     var commands: Subcommands { get }
 
@@ -22,7 +20,6 @@ package protocol Feature: Sendable {
 }
 
 extension Feature {
-    package var module: Module? { nil }
     package var commands: Subcommands { [:] }
     package var routes: [Route] { [] }
     package var viewRules: [ViewRule] { [] }

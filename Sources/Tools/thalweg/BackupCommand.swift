@@ -1,6 +1,8 @@
 import ArgumentParser
 import BackupCommands
+import FeatureKit
 import Foundation
+import InstalledFeatures
 import Node
 
 /// `backup`: takes, lists and verifies backups.
@@ -73,7 +75,7 @@ struct BackupVerifyCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await report.output.perform {
-            try $0.verified(Restore.verify(folder, scratch: scratch, progress: $0.progress))
+            try $0.verified(Restore.verify(folder, scratch: scratch, with: .installed, progress: $0.progress))
         }
     }
 }
@@ -132,7 +134,7 @@ struct BackupOptions: ParsableArguments {
     }
 
     private static func duration(_ text: String, _ option: String) throws -> Duration {
-        if let duration = ServeCommand.duration(text) { return duration }
+        if let duration = Duration(option: text) { return duration }
         throw ValidationError("Expected a duration like 30s, 12h or 7d for \(option), but got '\(text)'.")
     }
 }

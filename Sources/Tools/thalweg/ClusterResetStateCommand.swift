@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import InstalledFeatures
 import Logging
 import Node
 
@@ -49,6 +50,7 @@ struct ClusterResetStateCommand: AsyncParsableCommand {
         do {
             results = try await StateReset.run(
                 dataFolder: data,
+                with: .installed,
                 members: others,
                 timeout: .seconds(timeout),
                 logger: logger

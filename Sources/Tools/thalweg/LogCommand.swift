@@ -1,6 +1,8 @@
 import ArgumentParser
 import CommandLineClient
+import InstalledFeatures
 import Node
+import StateMachine
 
 /// `log`: what a server has written down, for people.
 struct LogCommand: ParsableCommand {
@@ -70,7 +72,7 @@ struct LogShowCommand: ParsableCommand {
             isJSON: isJSON
         )
         try ClientCommands.readingFiles(isJSON: isJSON) {
-            try LogListing.show(dataFolder: data, selection) { try Console.line($0) }
+            try LogListing.show(dataFolder: data, selection, by: .installed) { try Console.line($0) }
         }
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authentication
+import Gateway
 import Glibc
 import IdentityFeature
 import Logging
@@ -69,7 +70,7 @@ struct LoginOptions: ParsableArguments {
     /// - Parameter isLocal: whether only users of this machine can reach the server.
     func gate(of node: ThalwegNode, data: String, isLocal: Bool, _ logger: Logger) async throws -> Gatekeeper? {
         guard auth else {
-            if node.identities.hasAdministrator {
+            if node.identities.lastKnown.isSetUp {
                 logger.warning("this server has accounts, but was started without --auth: everybody may do everything")
             }
             return nil
@@ -81,7 +82,7 @@ struct LoginOptions: ParsableArguments {
         let gate = Gatekeeper(settings, identities: node.identities, commands: node.commands, logger: logger)
         let path = "\(data)/\(Self.setupTokenFile)"
         unlink(path)
-        guard !node.identities.hasAdministrator else { return gate }
+        guard !node.identities.lastKnown.isSetUp else { return gate }
         var command = "thalweg admin init NAME"
         if let token = settings.setupToken {
             do {

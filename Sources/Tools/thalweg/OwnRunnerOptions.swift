@@ -47,9 +47,6 @@ struct OwnRunnerOptions: ParsableArguments {
     )
     var runnerTrust: [String] = []
 
-    @Option(help: ArgumentHelp("What this node keeps of the whole logs of jobs, compressed.", valueName: "number"))
-    var jobLogMegabytes = 4_096
-
     @Option(help: ArgumentHelp("How many jobs of each type it works on at the same time.", valueName: "count"))
     var runnerParallel = RunnerSettings().parallel
 
@@ -76,9 +73,6 @@ struct OwnRunnerOptions: ParsableArguments {
 
     func validate() throws {
         try settings.validate()
-        guard (0...1 << 30).contains(jobLogMegabytes) else {
-            throw ValidationError("Expected --job-log-megabytes of 0 to \(1 << 30), but got \(jobLogMegabytes).")
-        }
         guard isOn || (runnerLabel + runnerAllowCommand + runnerAllowFolder).isEmpty else {
             throw ValidationError("Expected --runner beside the runner's labels, commands and folders.")
         }
@@ -133,7 +127,6 @@ struct OwnRunnerOptions: ParsableArguments {
     func runner(of node: ThalwegNode, _ api: inout HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger)
         -> [any Service]
     {
-        api.services[(any JobLogGateway).self] = node.inspection
         guard isOn else { return [] }
         let token = SecretHash.randomText(bytes: 32)
         var access = Gatekeeper.Settings()

@@ -4,6 +4,7 @@ import ClusterCertificates
 import Foundation
 import Gateway
 import HTTPAPI
+import InstalledFeatures
 import Logging
 import Node
 
@@ -108,7 +109,7 @@ struct RestoreCommand: AsyncParsableCommand {
         try await report.output.perform { output in
             let settings = try founder.settings()
             try output.restored(
-                Restore.run(from: from, until: until, into: founder.data, as: settings, progress: output.progress)
+                Restore.run(from: from, until: until, into: founder.data, as: settings, with: .installed, progress: output.progress)
             )
         }
     }
@@ -155,6 +156,7 @@ struct RecoverCommand: AsyncParsableCommand {
         // Else the survivor repeats all its alarms in the middle of the plan.
         logger.logLevel = .critical
         let survivor = NodeConfiguration(
+            installation: .installed,
             dataFolder: from,
             // The server's own retention is not known here, so nothing may expire.
             historyRetention: .seconds(100 * 365 * 86_400),

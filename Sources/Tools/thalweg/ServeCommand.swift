@@ -1,3 +1,4 @@
+import AlarmsFeature
 import ArgumentParser
 import FeatureKit
 import Foundation
@@ -8,7 +9,11 @@ import IdentityFeature
 import InstalledFeatures
 import Logging
 import Node
+import ObjectsFeature
+import ProcessesFeature
 import Runner
+import RunnersFeature
+import SchedulesFeature
 import ServiceLifecycle
 
 /// Runs a node until it is told to stop.
@@ -56,14 +61,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(help: "How to write the log.")
     var logFormat = LineLogHandler.Format.text
 
-    @Option(
-        help: ArgumentHelp(
-            "A JSON file that says where alarms are sent: see docs/alarms.md. Read again on SIGHUP.",
-            valueName: "file"
-        ),
-        completion: .file()
-    )
-    var alarms: String?
+    @OptionGroup var alarms: AlarmOptions
 
     @OptionGroup(title: "Access") var access: AccessOptions
 
@@ -156,8 +154,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup var objects: ObjectOptions
 
-    @Option(name: .long, help: .hidden)
-    var trapElement: [String] = []
+    @OptionGroup var engine: EngineOptions
 
     /// For drills of an upgrade. Once the feature level has risen, this release refuses the data.
     @Flag(name: .long, help: .hidden)
@@ -176,6 +173,8 @@ struct ServeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Backups") var backups: BackupOptions
 
     @OptionGroup(title: "Built-in jobs") var runner: OwnRunnerOptions
+
+    @OptionGroup(title: "Built-in jobs") var jobLogs: JobLogOptions
 
     @OptionGroup(title: "Console") var console: ConsoleOptions
 
@@ -223,10 +222,9 @@ struct ServeCommand: AsyncParsableCommand {
         if stopAtEndOfInput { ServeCommand.watchInput() }
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
-        configuration.objectGrace = try objects.grace()
+        configuration.options = featureOptions
+        configuration.hasTenants = access.login.multiTenancy
         configuration.groupThreads = groupThreads
-        configuration.actsAsNextRelease = actAsNextRelease
-        configuration.jobLogBytes = Int64(runner.jobLogMegabytes) << 20
         guard (1...100_000).contains(moveRate) else {
             throw ValidationError("Expected a --move-rate of 1 to 100000, but got \(moveRate).")
         }
@@ -234,6 +232,18 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         try await serve(configuration, until: stop, logger: logger)
+    }
+
+    /// Each feature finds its own by type.
+    private var featureOptions: Services {
+        var options = Services()
+        func add<Options: Sendable>(_ group: Options) { options[Options.self] = group }
+        add(alarms)
+        add(objects)
+        add(engine)
+        add(jobLogs)
+        add(drops)
+        return options
     }
 
     private static let scanBounds = 1...86_400
@@ -263,18 +273,17 @@ struct ServeCommand: AsyncParsableCommand {
         _ logger: Logger
     ) -> NodeConfiguration {
         NodeConfiguration(
+            installation: actAsNextRelease ? .nextRelease : .installed,
             dataFolder: data,
             historyRetention: retention,
             host: host,
             version: ThalwegVersion.current,
-            alarmsFile: alarms,
             clockAhead: clockAhead.components.seconds * 1_000,
             clockMayBeMoved: testClock,
             instanceBudget: budget.value,
             groups: groups,
             openBatches: openBatches,
             scanInterval: Double(scanInterval),
-            trappingElementIDs: Set(trapElement),
             onFailure: { reason in
                 logger.critical(
                     "the node cannot go on and stops; start it again after correcting the cause",
@@ -322,8 +331,6 @@ struct ServeCommand: AsyncParsableCommand {
                 stop.serverListens()
             }
         )
-        let dropWatch = drops.watch(for: node, logger: logger)
-        defer { dropWatch?.cancel() }
         let opening = node.isSingle ? OpeningWatch(node: node, data: data, stop: stop, logger: logger) : nil
         let group = ServiceGroup(
             configuration: .init(
@@ -389,24 +396,14 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     private func retentionDuration() throws -> Duration {
-        if let duration = ServeCommand.duration(historyRetention) { return duration }
+        if let duration = Duration(option: historyRetention) { return duration }
         throw ValidationError("Expected a retention like 12h or 30d, but got '\(historyRetention)'.")
     }
 
     private func clockAheadDuration() throws -> Duration {
         guard let clockAhead else { return .zero }
-        if let duration = ServeCommand.duration(clockAhead) { return duration }
+        if let duration = Duration(option: clockAhead) { return duration }
         throw ValidationError("Expected a duration like 90s or 2h for --clock-ahead, but got '\(clockAhead)'.")
-    }
-
-    static func duration(_ text: String) -> Duration? {
-        let units: [(suffix: String, seconds: Int64)] = [("s", 1), ("m", 60), ("h", 3_600), ("d", 86_400)]
-        for (suffix, seconds) in units where text.hasSuffix(suffix) {
-            if let number = Int64(text.dropLast()), (1...100_000_000).contains(number) {
-                return .seconds(number * seconds)
-            }
-        }
-        return nil
     }
 }
 

@@ -25,7 +25,7 @@ struct LastAuditEntries: Service {
     }
 }
 
-/// Reads the certificates and the settings for alarms again on SIGHUP.
+/// Reads the certificates and the features' settings again on SIGHUP.
 struct Reload: Service {
     var node: ThalwegNode
     var tls: ServerTLS?
@@ -35,7 +35,7 @@ struct Reload: Service {
         for await _ in await UnixSignalsSequence(trapping: .sighup).cancelOnGracefulShutdown() {
             reloadTLS()
             node.reloadCertificates()
-            node.reloadAlarmSettings()
+            node.reloadServices()
         }
     }
 

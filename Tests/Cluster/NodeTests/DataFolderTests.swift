@@ -2,6 +2,7 @@ import Foundation
 import Gateway
 import Glibc
 import Identifiers
+import InstalledFeatures
 import Logging
 import Testing
 
@@ -52,6 +53,7 @@ private func cluster(_ node: UInt64 = 2) throws -> ClusterSettings {
             // Its certificates are nowhere, which is noticed when everything else runs.
             try ClusterSettings.initialize(folder: folder, settings: try cluster())
             let configuration = NodeConfiguration(
+                installation: .installed,
                 dataFolder: folder,
                 historyRetention: .seconds(60),
                 host: "127.0.0.1",

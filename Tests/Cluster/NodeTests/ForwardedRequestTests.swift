@@ -1,5 +1,6 @@
 import Comparison
 import Identifiers
+import InstalledModules
 import Outcomes
 import ProcessEngine
 import RaftCore
@@ -50,9 +51,12 @@ import Testing
             ),
             .compareState(group: 1, session: .max, .values(table: "job", keys: [RowKey([.integer(7)])])),
             .signOfLife, .wake(group: 3), .snapshotAnnounced(group: 2, draft: [1, 2]),
-            .figuresWanted, .logWanted(after: 12), .logPartsWanted(key: 7), .logPartWanted(name: "1-7-1-0", start: 9),
+            .figuresWanted, .logWanted(after: 12),
         ]
-        for request in requests { #expect(try ForwardedRequest(decoding: request.encoded()) == request) }
+        for request in requests {
+            #expect(try ForwardedRequest(decoding: request.encoded(), by: .installed) == request)
+            #expect(ForwardedRequest.kinds.contains(request.encoded()[1]))
+        }
     }
 
     @Test func `only large commands are decoded on another thread`() {
@@ -65,7 +69,7 @@ import Testing
             let errand = ForwardedErrand(id: .client(tenantID: "t", key: "k"), errand: .command(command), timeout: 1)
             return ForwardedRequest.errand(group: 1, errand).encoded()
         }
-        let other = ForwardedRequest.logPartWanted(name: String(repeating: "n", count: 5_000), start: 0).encoded()
+        let other = ForwardedRequest.snapshotAnnounced(group: 1, draft: Array(repeating: 7, count: 5_000)).encoded()
 
         #expect(ForwardedRequest.isLargeCommand(publication(bytes: 5_000)))
         #expect(!ForwardedRequest.isLargeCommand(publication(bytes: 10)))
@@ -82,6 +86,6 @@ import Testing
             isComplete: true
         )
         #expect(try ForwardedComparison.decode(ForwardedComparison.encode(compared)) == compared)
-        for answer in answers { #expect(try ForwardedAnswer.decode(ForwardedAnswer.encode(answer)) == answer) }
+        for answer in answers { #expect(try ForwardedAnswer.decode(ForwardedAnswer.encode(answer), by: .installed) == answer) }
     }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import Identifiers
+import InstalledModules
 import ProcessEngine
 import RaftCore
 import RaftLog
@@ -78,7 +79,7 @@ import Testing
             isJSON: isJSON
         )
         let found = Lines()
-        try LogListing.show(dataFolder: folder, selection) { found.all.append($0) }
+        try LogListing.show(dataFolder: folder, selection, by: .installed) { found.all.append($0) }
         return found.all
     }
 

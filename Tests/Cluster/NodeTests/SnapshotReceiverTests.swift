@@ -1,5 +1,6 @@
 import Foundation
 import Identifiers
+import InstalledModules
 import Logging
 import ProcessEngine
 import RaftCore
@@ -50,6 +51,7 @@ private final class Senders: Sendable {
 
     func makeReceiver(onChecked: @escaping @Sendable () -> Void = {}) -> SnapshotReceiver {
         SnapshotReceiver(
+            schema: .installed,
             clock: NodeClock(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
             download: { [self] file, snapshot, node, offset, onPiece in

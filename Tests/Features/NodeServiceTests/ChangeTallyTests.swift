@@ -4,7 +4,7 @@ import ProcessEngine
 import Records
 import Testing
 
-@testable import Node
+@testable import ProcessesFeature
 
 @Suite struct ChangeTallyTests {
     private static let name = ProcessName(tenantID: "north", processID: "order")

@@ -140,7 +140,7 @@ struct ReplicaAccess: Sendable {
             for: base.node,
             timing: StateReplacement.Timing(patience: 600_000)
         )
-        let incoming = IncomingFolder(path: folder)
+        let incoming = IncomingFolder(path: folder, schema: base.configuration.installation.schema)
         let fetch = StateFetch(transport: transport, group: group, incoming: incoming, clock: base.clock)
         let first = search.begin(members: [], now: base.clock.now)
         return try await fetch.run(first, of: &search).manifest

@@ -1,7 +1,7 @@
 import BackupCore
-import ClusterState
 import Dispatch
 import Identifiers
+import InstanceRecords
 import RaftCore
 import RaftLog
 import Records
@@ -35,7 +35,7 @@ final class RestoredGroup {
         coordinator = installation.coordinator
         group = snapshot.group
         let historyPath = group == .cluster ? nil : "\(data)/history"
-        let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group, schema: .installed)
+        let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group, schema: installation.schema)
         let incoming = purpose == .salvage ? source : try folder.makeIncoming()
         if purpose != .salvage { try Self.copy(snapshot, from: source, to: incoming) }
         comparedDigests = purpose == .restore ? 0 : 1

@@ -47,9 +47,9 @@ struct RollForward {
         self.progress = progress
         time = backup.manifest.time
         for snapshot in try backup.manifest.snapshots.map({ try SnapshotManifest(encoded: $0) }) {
-            guard snapshot.schemaLevel == Schema.installed.level else {
+            guard snapshot.schemaLevel == installation.schema.level else {
                 throw NodeFailure(
-                    "Expected a backup of schema level \(Schema.installed.level), but got level \(snapshot.schemaLevel); "
+                    "Expected a backup of schema level \(installation.schema.level), but got level \(snapshot.schemaLevel); "
                         + "restore it with Thalweg \(backup.manifest.version), which took it"
                 )
             }

@@ -4,7 +4,7 @@ package import Identifiers
 import Logging
 import RaftCore
 package import ReplicaCore
-import StateMachine
+import StateStore
 import Synchronization
 
 /// What connects a node with the others: where they are, and the way to them. What comes from them goes to
@@ -20,13 +20,13 @@ package final class ClusterLink: Sendable {
     /// Which data folders the others have.
     private let directories: PeerDirectories
     let node: NodeID
-    /// Decodes the commands and answers that other nodes send.
-    let catalogue: Catalogue
+    /// Of the states, commands and answers that other nodes send.
+    let schema: Schema
     private let logger: Logger
 
     /// - Parameter seeds: where others are who know where the members are.
-    init(node: NodeID, directories: PeerDirectories, seeds: [NodeID: PeerAddress], catalogue: Catalogue, logger: Logger) {
-        self.catalogue = catalogue
+    init(node: NodeID, directories: PeerDirectories, seeds: [NodeID: PeerAddress], schema: Schema, logger: Logger) {
+        self.schema = schema
         self.directories = directories
         self.addresses = Mutex(([:], seeds))
         self.node = node
@@ -34,13 +34,13 @@ package final class ClusterLink: Sendable {
     }
 
     /// Knows where others are from the node's own settings.
-    convenience init(_ settings: ClusterSettings, node: NodeID, folder: DataFolder, catalogue: Catalogue, logger: Logger) throws {
+    convenience init(_ settings: ClusterSettings, node: NodeID, folder: DataFolder, schema: Schema, logger: Logger) throws {
         var seeds: [NodeID: PeerAddress] = [:]
         for member in settings.members {
             seeds[NodeID(member.node)] = PeerAddress(host: member.address.host, port: UInt16(member.address.port))
         }
         let directories = try PeerDirectories(folder: folder.path, logger: logger)
-        self.init(node: node, directories: directories, seeds: seeds, catalogue: catalogue, logger: logger)
+        self.init(node: node, directories: directories, seeds: seeds, schema: schema, logger: logger)
     }
 
     /// Binds the node's address and starts to listen and to dial.

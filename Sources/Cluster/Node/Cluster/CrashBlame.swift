@@ -2,6 +2,7 @@ import Identifiers
 import RaftCore
 import ReplicaCore
 import StateMachine
+import StateStore
 import Synchronization
 
 /// Keeps `CrashMarks`, and lets the nodes tell each other what has ended their processes.
@@ -43,7 +44,7 @@ final class CrashBlame: Sendable {
             do {
                 let question = ForwardedRequest.crashes(own).encoded()
                 let answer = try await link.request(question, to: node, timeout: .seconds(5))
-                let decoded = try ForwardedRequest(decoding: answer, by: link.catalogue)
+                let decoded = try ForwardedRequest(decoding: answer, by: link.schema.catalogue)
                 if case .crashes(let records) = decoded { note(records, of: node) }
                 return
             } catch {

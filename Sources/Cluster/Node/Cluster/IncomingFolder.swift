@@ -1,7 +1,6 @@
 import Dispatch
 import Foundation
 import Glibc
-import InstalledModules
 import ReplicaCore
 import StateStore
 import Synchronization
@@ -25,9 +24,13 @@ final class IncomingFolder: Sendable {
     }
 
     let path: String
+    private let schema: Schema
     private let state = Mutex(State())
 
-    init(path: String) { self.path = path }
+    init(path: String, schema: Schema) {
+        self.path = path
+        self.schema = schema
+    }
 
     /// Makes the folder ready for the files of a manifest, and removes all others.
     ///
@@ -107,7 +110,7 @@ final class IncomingFolder: Sendable {
         pacedBy copy: MovePace.Copy? = nil,
         by check: @escaping SnapshotReceiver.Check
     ) async throws {
-        let file = StateFile(path: "\(path)/\(StateFile.name)", schema: .installed)
+        let file = StateFile(path: "\(path)/\(StateFile.name)", schema: schema)
         do {
             try await offload { try check(file, manifest, { copy?.worked(for: $0) }) }
         } catch {

@@ -74,6 +74,7 @@ final class SnapshotExchange: SnapshotInstalling {
         self.clock = clock
         self.link = link
         receiver = SnapshotReceiver(
+            schema: link.schema,
             clock: clock,
             logger: logger,
             pace: pace,

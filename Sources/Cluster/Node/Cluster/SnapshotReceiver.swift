@@ -53,6 +53,7 @@ final class SnapshotReceiver: Sendable {
     private static let growthPause = Duration.milliseconds(20)
 
     private let groups = Mutex<[GroupID: Group]>([:])
+    private let schema: Schema
     private let clock: NodeClock
     private let logger: Logger
     private let pace: MovePace?
@@ -62,6 +63,7 @@ final class SnapshotReceiver: Sendable {
     private let decline: @Sendable (_ group: GroupID, _ leader: NodeID) async -> Void
 
     init(
+        schema: Schema,
         clock: NodeClock,
         logger: Logger,
         pace: MovePace? = nil,
@@ -69,6 +71,7 @@ final class SnapshotReceiver: Sendable {
         check: @escaping Check = { try SnapshotInstaller.check($0, $1, rest: $2) },
         decline: @escaping @Sendable (_ group: GroupID, _ leader: NodeID) async -> Void
     ) {
+        self.schema = schema
         self.clock = clock
         self.logger = logger
         self.pace = pace
@@ -88,7 +91,7 @@ final class SnapshotReceiver: Sendable {
         guard let draft = read(draft) else { return }
         let (group, committed) = (runner.group, runner.view.withLock { $0.commitIndex })
         groups.withLock { groups in
-            var found = groups[group] ?? Group(folder: IncomingFolder(path: folder))
+            var found = groups[group] ?? Group(folder: IncomingFolder(path: folder, schema: schema))
             guard found.arrival.announced(draft.manifest.position.appliedIndex, committed: committed) else { return }
             found.replacePrefetch(id: draft.id) { [self, folder = found.folder] in
                 // The fetch that follows the offer meets the same trouble, and reports it.
@@ -113,7 +116,7 @@ final class SnapshotReceiver: Sendable {
     func offered(_ message: RaftMessage, to runner: GroupRunner, in folder: String) {
         guard case .snapshot(let snapshot) = message.body, read(snapshot.data) != nil else { return }
         groups.withLock { groups in
-            if groups[runner.group] == nil { groups[runner.group] = Group(folder: IncomingFolder(path: folder)) }
+            if groups[runner.group] == nil { groups[runner.group] = Group(folder: IncomingFolder(path: folder, schema: schema)) }
         }
         let committed = runner.view.withLock { $0.commitIndex }
         decide(for: runner) { $0.offered(message, committed: committed) }

@@ -80,7 +80,7 @@ final class StateRepairer: Sendable {
         let fetch = StateFetch(
             transport: transport,
             group: runner.group,
-            incoming: IncomingFolder(path: path),
+            incoming: IncomingFolder(path: path, schema: link.schema),
             clock: clock
         )
         return try await fetch.run(action, of: &replacement)

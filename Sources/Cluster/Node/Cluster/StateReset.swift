@@ -39,6 +39,7 @@ package struct StateReset {
     }
 
     private let settings: ClusterSettings
+    private let schema: Schema
     private let folder: DataFolder
     private let log: any DurableLog
     private let transport: ClusterTransport
@@ -53,6 +54,7 @@ package struct StateReset {
     /// - Throws: what is wrong, in words for the operator; then nothing was changed, or what was changed is whole.
     package static func run(
         dataFolder: String,
+        with installation: Installation,
         members: [ClusterMember]?,
         scope: Scope = .allGroups,
         timeout: Duration,
@@ -84,6 +86,7 @@ package struct StateReset {
         let clock = NodeClock()
         let reset = StateReset(
             settings: settings,
+            schema: installation.schema,
             folder: folder,
             log: log,
             transport: transport,
@@ -152,12 +155,12 @@ package struct StateReset {
             path: "\(folder.path)/state",
             historyPath: group != EngineGroups.cluster ? "\(folder.path)/history" : nil,
             group: group,
-            schema: .installed
+            schema: schema
         )
         let fetch = StateFetch(
             transport: transport,
             group: group,
-            incoming: IncomingFolder(path: "\(states.path)/incoming"),
+            incoming: IncomingFolder(path: "\(states.path)/incoming", schema: schema),
             clock: clock
         )
         var replacement = StateReplacement(

@@ -1,6 +1,6 @@
 package import BackupCore
-package import ClusterState
 package import Identifiers
+package import InstanceRecords
 package import Outcomes
 package import StateMachine
 

@@ -1,9 +1,10 @@
 import Identifiers
 package import StateMachine
+package import StateStore
 
 /// The features of a server, and what follows from them.
 package struct Installation: Sendable {
-    package let catalogue: Catalogue
+    package let schema: Schema
     let features: [any NodeFeature]
     let coordinator: any GroupCoordinator
 
@@ -12,10 +13,11 @@ package struct Installation: Sendable {
         let coordinators = features.compactMap(\.coordinator)
         precondition(coordinators.count == 1, "Exactly one feature must coordinate the groups.")
         self.features = features
-        catalogue = Catalogue(features.compactMap(\.module))
+        schema = Schema(Catalogue(features.compactMap(\.module)))
         coordinator = coordinators[0]
     }
 
+    package var catalogue: Catalogue { schema.catalogue }
     var backupContents: [any BackupContent] { features.compactMap(\.backupContent) }
 
     func machine(of group: GroupID, for configuration: NodeConfiguration?) -> GroupMachine {

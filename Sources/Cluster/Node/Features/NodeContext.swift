@@ -32,7 +32,7 @@ package struct NodeContext: Sendable {
 
     /// The saved states of the groups that this node has a replica of.
     package var savedStates: [(group: GroupID, file: StateFile)] {
-        files.all.map { ($0, $1.folder.file(of: $1.generation)) }
+        files.all.map { ($0.key, $0.value.folder.file(of: $0.value.generation)) }
     }
 
     // MARK: Health

@@ -1,5 +1,5 @@
-import ClusterState
 import Identifiers
+import InstanceRecords
 import ReplicaCore
 import StateMachine
 import Synchronization

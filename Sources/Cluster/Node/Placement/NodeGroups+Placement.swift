@@ -1,5 +1,5 @@
-import ClusterState
 import Identifiers
+import InstanceRecords
 import Outcomes
 import RaftCore
 package import ReplicaCore

@@ -103,7 +103,7 @@ final class ReplicaKeeper: Sendable {
             // The leader takes its time to make a snapshot for a move.
             timing: StateReplacement.Timing(patience: 600_000)
         )
-        let incoming = IncomingFolder(path: "\(states.path)/incoming")
+        let incoming = IncomingFolder(path: "\(states.path)/incoming", schema: base.configuration.installation.schema)
         var fetch = StateFetch(transport: transport, group: report.group, incoming: incoming, clock: base.clock)
         fetch.pace = cluster.snapshots.pace
         let first = replacement.begin(members: report.members.allVoters, now: base.clock.now)

@@ -1,5 +1,4 @@
 import BackupCore
-import ClusterState
 import Identifiers
 import Node
 import Outcomes

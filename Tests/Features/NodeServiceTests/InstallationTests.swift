@@ -1,0 +1,17 @@
+import InstalledFeatures
+import InstalledModules
+import Node
+import StateMachine
+import StateStore
+import Testing
+
+@Suite struct InstallationTests {
+    @Test func `tests and simulations run the modules of the installed features, in the same order`() {
+        #expect(Schema.installed.catalogue.modules.map(\.name) == Installation.installed.catalogue.modules.map(\.name))
+    }
+
+    @Test func `the next release of drills supports one more feature level`() {
+        let level = Installation.installed.catalogue.featureLevel.rawValue
+        #expect(Installation.nextRelease.catalogue.featureLevel.rawValue == level + 1)
+    }
+}
