@@ -175,18 +175,14 @@ let targets: [Target] = [
         exclude: ["Wire/Wire.proto"]
     ),
     .library("Cluster/Comparison", .hot, uses: ["Identifiers", "Records", "StateMachine"]),
-    .library(
-        "Cluster/Gateway",
-        uses: ["Alarms", "Comparison", "Health", "Identifiers", "Identity", "Objects", "Outcomes", "ProcessEngine"]
-    ),
+    .library("Cluster/Gateway", uses: ["Comparison", "Identifiers", "Outcomes", "StateMachine"]),
     .library("Cluster/InstanceRecords", .hot, uses: ["BPMNModel", "Identifiers", "Records", "StateMachine"]),
     .library(
         "Cluster/Node",
         uses: [
-            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "Channels", "ClusterCertificates", "ClusterTransport",
-            "Comparison", "FEEL", "Gateway", "Health", "Identifiers", "Identity", "InstalledModules", "JSON", "Objects",
-            "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore",
-            "Waiting", logging, nioPosix,
+            "BackupCore", "ClusterCertificates", "ClusterTransport", "Comparison", "FEEL", "Gateway", "Identifiers",
+            "InstanceRecords", "JSON", "Outcomes", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite",
+            "StateMachine", "StateStore", "Waiting", logging, nioPosix,
         ]
     ),
     .library("Cluster/Outcomes", .hot, uses: ["StateMachine"]),
@@ -217,33 +213,34 @@ let targets: [Target] = [
     .tests(
         "Cluster/NodeTests",
         uses: [
-            "Comparison", "Gateway", "Identifiers", "InstalledModules", "Node", "Outcomes", "ProcessEngine", "RaftCore",
-            "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore", "Waiting", logging,
+            "Comparison", "Gateway", "Identifiers", "InstalledFeatures", "Node", "Outcomes", "ProcessEngine",
+            "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore", "TestCatalogue", "Waiting",
+            logging,
         ]
     ),
     .tests("Cluster/RaftCoreTests", uses: ["Identifiers", "RaftCore", "Randomness"]),
     .tests(
         "Cluster/RaftLogTests",
         uses: [
-            "Checksum", "Identifiers", "InstalledModules", "ProcessEngine", "RaftCore", "RaftLog", "Randomness",
-            "SimulatedDisk", "StateStore",
+            "Checksum", "Identifiers", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "SimulatedDisk",
+            "StateStore", "TestCatalogue",
         ]
     ),
     .tests(
         "Cluster/ReplicaCoreTests",
         uses: [
-            "BPMNModel", "BPMNParsing", "ClusterState", "Compression", "Identifiers", "InstalledModules", "Outcomes",
-            "PlainState", "ProcessEngine", "RaftCore", "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine",
-            "StateStore",
+            "BPMNModel", "BPMNParsing", "ClusterState", "Compression", "Identifiers", "Outcomes", "PlainState",
+            "ProcessEngine", "RaftCore", "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore",
+            "TestCatalogue",
         ],
         exclude: ["Traces"]
     ),
     .tests(
         "Cluster/StateStoreTests",
         uses: [
-            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "InstalledModules", "JSON",
-            "Objects", "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk",
-            "SQLite", "StateMachine", "StateStore",
+            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "Objects",
+            "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite",
+            "StateMachine", "StateStore", "TestCatalogue",
         ],
         exclude: ["Golden"]
     ),
@@ -326,8 +323,10 @@ let targets: [Target] = [
         "Features/Alarms",
         named: "AlarmsFeature",
         uses: [
-            "Alarms", "AlarmsCommands", "CAlarmsConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway",
-            "Health", "HTTPAPI", "Identifiers", "JSON", "StateMachine", nioHTTP1,
+            "Alarms", "AlarmsCommands", "CAlarmsConsole", "Channels", "ClusterTransport", "CommandLineClient",
+            "Console", "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers", "JSON", "Node", "Outcomes",
+            "RaftCore", "Records", "ReplicaCore", "StateMachine", "StateStore", "Waiting", argumentParser, logging,
+            nioHTTP1,
         ]
     ),
     .library(
@@ -394,12 +393,13 @@ let targets: [Target] = [
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
-    .library("Features/FeatureKit", uses: ["CommandLineClient", "Console", "HTTPAPI", "StateMachine"]),
+    .library("Features/FeatureKit", uses: ["CommandLineClient", "Console", "HTTPAPI", "Node"]),
     .library(
         "Features/Fleet",
         named: "FleetFeature",
         uses: [
-            "CFleetConsole", "Console", "FeatureKit", "Fleet", "Gateway", "HTTPAPI", "JSON", "StateMachine", nioHTTP1,
+            "CFleetConsole", "Console", "FeatureKit", "Fleet", "Gateway", "HTTPAPI", "JSON", "Node", "StateMachine",
+            argumentParser, nioHTTP1,
         ]
     ),
     .clang("Features/Fleet/Console", named: "CFleetConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
@@ -408,9 +408,9 @@ let targets: [Target] = [
         "Features/Identity",
         named: "IdentityFeature",
         uses: [
-            "Authentication", "CIdentityConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "Identity", "IdentityCommands", "JSON", "Objects", "Outcomes", "Runners", "StateMachine",
-            logging, nioHTTP1,
+            "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient", "Console", "FeatureKit",
+            "Gateway", "HTTPAPI", "Identifiers", "Identity", "IdentityCommands", "JSON", "Node", "Objects", "Outcomes",
+            "RaftCore", "Records", "ReplicaCore", "Runners", "StateMachine", argumentParser, logging, nioHTTP1,
         ]
     ),
     .library(
@@ -429,8 +429,9 @@ let targets: [Target] = [
         "Features/Objects",
         named: "ObjectsFeature",
         uses: [
-            "Authentication", "CommandLineClient", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JSON",
-            "Objects", "ObjectsCommands", "StateMachine", nioCore, nioHTTP1,
+            "Authentication", "ClusterTransport", "CommandLineClient", "FeatureKit", "Gateway", "Hashing", "HTTPAPI",
+            "Identifiers", "JSON", "Node", "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records",
+            "ReplicaCore", "StateMachine", "StateStore", argumentParser, logging, nioCore, nioHTTP1, nioPosix,
         ]
     ),
     .library(
@@ -448,8 +449,10 @@ let targets: [Target] = [
         "Features/Processes",
         named: "ProcessesFeature",
         uses: [
-            "BundlesFeature", "CommandLineClient", "Console", "CProcessesConsole", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "JSON", "Outcomes", "ProcessEngine", "ProcessesCommands", "StateMachine", nioHTTP1,
+            "BackupCore", "BPMNModel", "BPMNParsing", "BundlesFeature", "ClusterTransport", "CommandLineClient",
+            "Console", "CProcessesConsole", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node",
+            "Outcomes", "ProcessEngine", "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore",
+            "StateMachine", "StateStore", argumentParser, nioHTTP1, nioPosix,
         ]
     ),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "CExpat", "FEEL"]),
@@ -473,9 +476,10 @@ let targets: [Target] = [
         "Features/Runners",
         named: "RunnersFeature",
         uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "CommandLineClient", "FeatureKit", "Gateway",
-            "Health", "HTTPAPI", "Identifiers", "JobKit", "JSON", "Outcomes", "ProcessEngine", "Runners",
-            "RunnersCommands", "StateMachine", nioHTTP1,
+            "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "ClusterTransport", "CommandLineClient",
+            "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers", "JobKit", "JSON", "Node", "Outcomes",
+            "ProcessEngine", "RaftCore", "Records", "ReplicaCore", "Runners", "RunnersCommands", "StateMachine",
+            argumentParser, nioHTTP1,
         ]
     ),
     .library(
@@ -495,8 +499,8 @@ let targets: [Target] = [
         "Features/Schedules",
         named: "SchedulesFeature",
         uses: [
-            "Authentication", "CommandLineClient", "FeatureKit", "HTTPAPI", "Identifiers", "JSON", "Schedules",
-            "SchedulesCommands", "StateMachine", nioHTTP1,
+            "Authentication", "CommandLineClient", "DropFolders", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers",
+            "JSON", "Node", "Schedules", "SchedulesCommands", "StateMachine", argumentParser, logging, nioHTTP1,
         ]
     ),
     .library(
@@ -512,7 +516,10 @@ let targets: [Target] = [
     .library(
         "Features/Schedules/Model",
         named: "Schedules",
-        uses: ["BPMNModel", "FEEL", "Hashing", "Identifiers", "JSON", "Records", "StateMachine"]
+        uses: [
+            "BPMNModel", "FEEL", "Hashing", "Identifiers", "JSON", "Objects", "ProcessEngine", "Records",
+            "StateMachine",
+        ]
     ),
     .tests("Features/BPMNParsingTests", uses: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
     .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles"]),
@@ -523,7 +530,14 @@ let targets: [Target] = [
     ),
     .tests(
         "Features/IdentityModuleTests",
-        uses: ["Identifiers", "Identity", "InstalledModules", "PlainState", "Records", "StateMachine"]
+        uses: ["Identifiers", "Identity", "PlainState", "Records", "StateMachine", "TestCatalogue"]
+    ),
+    .tests(
+        "Features/NodeServiceTests",
+        uses: [
+            "Identifiers", "IdentityFeature", "InstalledFeatures", "Node", "ObjectsFeature", "ProcessEngine",
+            "ProcessesFeature", "Records", "RunnersFeature", "StateMachine", "StateStore", "TestCatalogue",
+        ]
     ),
     .tests(
         "Features/ObjectsTests",
@@ -533,8 +547,8 @@ let targets: [Target] = [
         "Features/ProcessEngineTests",
         uses: [
             "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "FEEL",
-            "Identifiers", "Identity", "InstalledModules", "Objects", "ProcessEngine", "Randomness", "Records",
-            "Runners", "Schedules", "SQLite", "StateMachine", "StateStore",
+            "Identifiers", "Identity", "Objects", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules",
+            "SQLite", "StateMachine", "StateStore", "TestCatalogue",
         ],
         exclude: ["Golden", "Models"]
     ),
@@ -557,31 +571,25 @@ let targets: [Target] = [
         "Tools/InstalledFeatures",
         uses: [
             "AlarmsFeature", "BackupFeature", "BundlesFeature", "ClusterAdminFeature", "FeatureKit", "FleetFeature",
-            "IdentityFeature", "ObjectsFeature", "ProcessesFeature", "RunnersFeature", "SchedulesFeature",
-        ]
-    ),
-    .library(
-        "Tools/InstalledModules",
-        .hot,
-        uses: [
-            "Alarms", "ClusterState", "Identifiers", "Identity", "Objects", "ProcessEngine", "Runners", "Schedules",
-            "SQLite", "StateMachine", "StateStore",
+            "IdentityFeature", "Node", "ObjectsFeature", "ProcessesFeature", "Records", "RunnersFeature",
+            "SchedulesFeature", "StateMachine",
         ]
     ),
     .program(
         "Tools/thalweg",
         uses: [
-            "Authentication", "BackupCommands", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
-            "Drills", "DropFolders", "FeatureKit", "Fleet", "Gateway", "HTTPAPI", "IdentityFeature",
-            "InstalledFeatures", "Node", "Runner", "RunnersFeature", argumentParser, lifecycle, logging, nioCore,
-            nioPosix, unixSignals,
+            "AlarmsFeature", "Authentication", "BackupCommands", "ClusterAdminCommands", "ClusterCertificates",
+            "CommandLineClient", "Drills", "FeatureKit", "Fleet", "FleetFeature", "Gateway", "HTTPAPI",
+            "IdentityFeature", "InstalledFeatures", "Node", "ObjectsFeature", "ProcessesFeature", "Runner",
+            "RunnersFeature", "SchedulesFeature", "StateMachine", argumentParser, lifecycle, logging, nioCore, nioPosix,
+            unixSignals,
         ]
     ),
     .program(
         "Tools/thalweg-bench",
         uses: [
-            "BPMNModel", "BPMNParsing", "Identifiers", "InstalledModules", "JSON", "ProcessEngine", "ProcessKit",
-            "RaftCore", "RaftLog", "Records", "StateMachine", "StateStore", argumentParser,
+            "BPMNModel", "BPMNParsing", "Identifiers", "JSON", "ProcessEngine", "ProcessKit", "RaftCore", "RaftLog",
+            "Records", "StateMachine", "StateStore", "TestCatalogue", argumentParser,
         ]
     ),
     .program("Tools/thalweg-simulate", uses: ["NodeSimulation", "Simulation", argumentParser]),
@@ -595,9 +603,9 @@ let targets: [Target] = [
         "TestKits/NodeSimulation",
         .hot,
         uses: [
-            "Alarms", "BPMNModel", "BPMNParsing", "Health", "Identifiers", "InstalledModules", "Linearizability",
-            "Outcomes", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SimulatedDisk",
-            "Simulation", "SQLite", "StateStore",
+            "Alarms", "BPMNModel", "BPMNParsing", "Health", "Identifiers", "Linearizability", "Outcomes",
+            "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SimulatedDisk",
+            "Simulation", "SQLite", "StateStore", "TestCatalogue",
         ]
     ),
     .library("TestKits/PlainState", uses: ["Records", "StateMachine"]),
@@ -606,6 +614,13 @@ let targets: [Target] = [
         "TestKits/Simulation",
         .hot,
         uses: ["Identifiers", "Linearizability", "RaftCore", "RaftLog", "Randomness", "SimulatedDisk", "SQLite"]
+    ),
+    .library(
+        "TestKits/TestCatalogue",
+        uses: [
+            "Alarms", "ClusterState", "Identifiers", "Identity", "Objects", "ProcessEngine", "Runners", "Schedules",
+            "SQLite", "StateMachine", "StateStore",
+        ]
     ),
     .tests("TestKits/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
     .tests("TestKits/NodeSimulationTests", uses: ["NodeSimulation", "Simulation"]),
@@ -618,8 +633,8 @@ let targets: [Target] = [
     .tests(
         "Whole/EndToEndTests",
         uses: [
-            "BackupCore", "Drills", "FeatureKit", "HTTPAPI", "Identifiers", "InstalledFeatures", "InstalledModules",
-            "JSON", "Node", "ProcessKit", "Randomness", "SQLite", "StateMachine", "StateStore", "thalweg", nioHTTP1,
+            "BackupCore", "Drills", "FeatureKit", "HTTPAPI", "Identifiers", "InstalledFeatures", "JSON", "Node",
+            "ProcessKit", "Randomness", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "thalweg", nioHTTP1,
         ],
         exclude: ["Models", "Python", "Scripts"]
     ),
@@ -628,8 +643,8 @@ let targets: [Target] = [
         uses: [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
             "Checksum", "ClusterTransport", "Compression", "FEEL", "Health", "HTTPAPI", "Identifiers", "Identity",
-            "InstalledModules", "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
-            "ReplicaCore", "SQLite", "StateMachine", "StateStore", swiftProtobuf,
+            "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SQLite",
+            "StateMachine", "StateStore", "TestCatalogue", swiftProtobuf,
         ],
         exclude: ["Findings"]
     ),

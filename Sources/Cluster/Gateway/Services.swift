@@ -10,6 +10,8 @@ package struct Services: Sendable {
         set { byType[ObjectIdentifier(type)] = newValue.map { $0 as any Sendable } }
     }
 
+    package mutating func add(_ others: Services) { byType.merge(others.byType) { $1 } }
+
     /// A service that every node has.
     package func required<Service: Sendable>(_ type: Service.Type) -> Service {
         guard let service = self[type] else { preconditionFailure("No \(type) is registered.") }

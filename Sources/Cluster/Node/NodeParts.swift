@@ -63,7 +63,14 @@ struct NodeParts: Sendable {
         let sources = opened.map { ($0.group, $0.source) }
         let files = GroupFiles(Dictionary(uniqueKeysWithValues: sources), damages: base.damages)
         let right = LeadershipRight(runners: groups.possible, isClockKnown: settings == nil)
-        let (timeWatch, hostWatch) = Self.watches(base.configuration, folder, base.clock, groups.possible, right, logger)
+        let (timeWatch, hostWatch) = Self.watches(
+            base.configuration,
+            folder,
+            base.clock,
+            groups.possible,
+            right,
+            logger
+        )
         let context = NodeContext(
             commands: NodeCommands(groups: groups, node: base.node, clock: base.clock),
             vitals: NodeVitals(certificates: settings?.certificates, clock: base.clock),

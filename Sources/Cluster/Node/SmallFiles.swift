@@ -74,5 +74,10 @@ extension DataFolder {
         return try FileManager.default.contentsOfDirectory(atPath: directory).sorted()
     }
 
+    /// Keeps a secret in the data folder, where only the folder's owner can read it.
+    package func keep(secret: String, as name: String) throws {
+        try Self.writeDurably(Array("\(secret)\n".utf8), to: name, in: path, mode: 0o600)
+    }
+
     package static func lastError() -> String { String(cString: strerror(errno)) }
 }

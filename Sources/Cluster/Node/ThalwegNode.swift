@@ -126,10 +126,7 @@ package final class ThalwegNode: Sendable {
         }
     }
 
-    /// Keeps a secret in the data folder, where only the folder's owner can read it.
-    package func keep(secret: String, as name: String) throws {
-        try DataFolder.writeDurably(Array("\(secret)\n".utf8), to: name, in: parts.base.folder.path, mode: 0o600)
-    }
+    package var folder: DataFolder { parts.base.folder }
 
     /// Whether it is a single server, and no member of a cluster.
     package var isSingle: Bool { parts.cluster == nil }

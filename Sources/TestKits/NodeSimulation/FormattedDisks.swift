@@ -1,5 +1,4 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import RaftCore
 import RaftLog
@@ -8,6 +7,7 @@ import SimulatedDisk
 import Simulation
 import StateStore
 import Synchronization
+import TestCatalogue
 
 /// Disks as `cluster init` and `cluster join` leave them, made once in a process.
 enum FormattedDisks {

@@ -1,11 +1,11 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import RaftCore
 import RaftLog
 import ReplicaCore
 import Simulation
 import StateStore
+import TestCatalogue
 
 /// Checks one group over the whole world from what each step changed: the properties of the Raft paper (figure 3) as
 /// far as they are seen from outside of a replica, that what the log acknowledged stays, and equal states.

@@ -1,5 +1,4 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import RaftCore
 import RaftLog
@@ -9,6 +8,7 @@ import SQLite
 import SimulatedDisk
 import Simulation
 import StateStore
+import TestCatalogue
 
 /// One group on one node while the node runs: the production replica with its state, and what its driver keeps.
 final class HostedGroup {

@@ -1,5 +1,4 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import RaftCore
 import Randomness
@@ -7,6 +6,7 @@ import Records
 import ReplicaCore
 import Simulation
 import StateStore
+import TestCatalogue
 
 /// Clients and workers, with what they remember: the oracle of what was promised to them.
 final class SimulatedClients {

@@ -1,12 +1,12 @@
 import Alarms
 import Identifiers
-import InstalledModules
 import Outcomes
 import ProcessEngine
 import RaftCore
 import Randomness
 import ReplicaCore
 import Simulation
+import TestCatalogue
 
 /// What a client learns of a command.
 enum CallOutcome {

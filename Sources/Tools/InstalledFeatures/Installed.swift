@@ -4,7 +4,7 @@ package import StateMachine
 
 extension Installation {
     /// What a node of this release runs.
-    package static let installed = Installation(installedFeatures)
+    package static let installed: Installation = Installation(installedFeatures)
 }
 
 extension Catalogue {

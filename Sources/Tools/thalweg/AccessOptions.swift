@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterCertificates
 import Glibc
 import HTTPAPI
+import IdentityFeature
 
 /// Who may reach the server, and how.
 struct AccessOptions: ParsableArguments {

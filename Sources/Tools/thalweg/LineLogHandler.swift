@@ -71,13 +71,14 @@ struct LineLogHandler: LogHandler {
     }
 
     private static func timestamp() -> String {
-        var now = timespec()
-        clock_gettime(CLOCK_REALTIME, &now)
+        // Not `timespec`: which module its fields are visible through depends on the order of imports.
+        let now = Int(Date().timeIntervalSince1970 * 1_000)
+        var seconds = now / 1_000
         var parts = tm()
-        gmtime_r(&now.tv_sec, &parts)
+        gmtime_r(&seconds, &parts)
         var buffer = [CChar](repeating: 0, count: 32)
         strftime(&buffer, buffer.count, "%Y-%m-%dT%H:%M:%S", &parts)
-        let milliseconds = String(1_000 + now.tv_nsec / 1_000_000).dropFirst()
+        let milliseconds = String(1_000 + now % 1_000).dropFirst()
         return buffer.withUnsafeBufferPointer { text in
             text.baseAddress.map { String(cString: $0) } ?? ""
         } + "." + milliseconds + "Z"

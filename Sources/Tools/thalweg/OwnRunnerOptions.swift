@@ -123,7 +123,7 @@ struct OwnRunnerOptions: ParsableArguments {
     /// The runner, and a door of its own on loopback: there it needs no certificate and no account, whatever clients
     /// need, and nobody else gets in (decision 160). In the order of their start.
     ///
-    /// - Parameter api: is told of the node's logs, and of the runner.
+    /// - Parameter api: gets the runner's metrics.
     func runner(of node: ThalwegNode, _ api: inout HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger)
         -> [any Service]
     {
@@ -131,7 +131,8 @@ struct OwnRunnerOptions: ParsableArguments {
         let token = SecretHash.randomText(bytes: 32)
         var access = Gatekeeper.Settings()
         (access.hasTenants, access.runner) = (hasTenants, (token, settings.jobTypes))
-        let gate = Gatekeeper(access, identities: node.identities, commands: node.commands, logger: logger)
+        let identities = node.services.required((any IdentityGateway).self)
+        let gate = Gatekeeper(access, identities: identities, commands: node.commands, logger: logger)
         var configuration = HTTPAPIConfiguration(port: 0)
         configuration.services = api.services
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)

@@ -109,7 +109,14 @@ struct RestoreCommand: AsyncParsableCommand {
         try await report.output.perform { output in
             let settings = try founder.settings()
             try output.restored(
-                Restore.run(from: from, until: until, into: founder.data, as: settings, with: .installed, progress: output.progress)
+                Restore.run(
+                    from: from,
+                    until: until,
+                    into: founder.data,
+                    as: settings,
+                    with: .installed,
+                    progress: output.progress
+                )
             )
         }
     }

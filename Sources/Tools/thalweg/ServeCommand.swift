@@ -1,6 +1,7 @@
 import AlarmsFeature
 import ArgumentParser
 import FeatureKit
+import FleetFeature
 import Foundation
 import Gateway
 import Glibc
@@ -178,6 +179,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Console") var console: ConsoleOptions
 
+    @OptionGroup(title: "Console") var fleet: FleetOptions
+
     @OptionGroup(title: "Schedules") var drops: DropFolderOptions
 
     mutating func run() async throws {
@@ -242,6 +245,7 @@ struct ServeCommand: AsyncParsableCommand {
         add(objects)
         add(engine)
         add(jobLogs)
+        add(fleet)
         add(drops)
         return options
     }
@@ -304,15 +308,16 @@ struct ServeCommand: AsyncParsableCommand {
         } catch {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
-        api.services[(any BlobGateway).self] = node.blobs
-        api.services[(any HealthGateway).self] = node.health
-        api.services[(any IdentityGateway).self] = node.identities
-        api.metrics.append { [hasTenants = access.login.multiTenancy] in node.health.metricsText(hasTenants: hasTenants)
-        }
+        api.services.add(node.services)
         api.pollsForAnswers = node.isSingle
-        let gate = try await access.login.gate(of: node, data: data, isLocal: access.isLocal(host: host), logger)
+        let gate: Gatekeeper?
+        do {
+            gate = try access.login.gate(of: node, isLocal: access.isLocal(host: host), logger)
+        } catch {
+            await node.stop()
+            throw ServeFailure("thalweg cannot start: \(error)")
+        }
         let ownRunner = runner.runner(of: node, &api, hasTenants: access.login.multiTenancy, logger)
-        try await console.configure(&api, of: node, data: data)
         let server = HTTPAPI.makeServer(
             serving: installedFeatures.apiContent,
             configuration: api,
@@ -363,6 +368,7 @@ struct ServeCommand: AsyncParsableCommand {
         var api = try access.configuration(host: host, port: port)
         api.spoolPath = "\(data)/spool"
         api.services = try runner.services(data: data, logRetention: retentionDuration())
+        console.configure(&api)
         api.inheritedSocket = RestartInPlace.takeSocket()
         return api
     }

@@ -1,12 +1,12 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import Logging
 import ProcessEngine
 import RaftCore
 import RaftLog
 import StateStore
 import Synchronization
+import TestCatalogue
 import Testing
 
 @testable import Node

@@ -1,10 +1,10 @@
 import Comparison
 import Identifiers
-import InstalledModules
 import Outcomes
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import TestCatalogue
 import Testing
 
 @testable import Node
@@ -86,6 +86,8 @@ import Testing
             isComplete: true
         )
         #expect(try ForwardedComparison.decode(ForwardedComparison.encode(compared)) == compared)
-        for answer in answers { #expect(try ForwardedAnswer.decode(ForwardedAnswer.encode(answer), by: .installed) == answer) }
+        for answer in answers {
+            #expect(try ForwardedAnswer.decode(ForwardedAnswer.encode(answer), by: .installed) == answer)
+        }
     }
 }

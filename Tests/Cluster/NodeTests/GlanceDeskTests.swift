@@ -1,8 +1,8 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Synchronization
+import TestCatalogue
 import Testing
 
 @testable import Node

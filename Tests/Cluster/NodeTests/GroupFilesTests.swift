@@ -1,9 +1,9 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import Logging
 import StateStore
 import Synchronization
+import TestCatalogue
 import Testing
 
 @testable import Node

@@ -1,11 +1,11 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import RaftCore
 import RaftLog
 import Records
 import ReplicaCore
+import TestCatalogue
 import Testing
 
 @testable import Node

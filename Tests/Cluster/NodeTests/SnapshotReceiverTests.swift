@@ -1,6 +1,5 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import Logging
 import ProcessEngine
 import RaftCore
@@ -8,6 +7,7 @@ import ReplicaCore
 import SQLite
 import StateStore
 import Synchronization
+import TestCatalogue
 import Testing
 
 @testable import Node

@@ -2,6 +2,7 @@ import Identifiers
 import ProcessEngine
 import Records
 import ReplicaCore
+import TestCatalogue
 import Testing
 
 @testable import Node
@@ -25,6 +26,6 @@ import Testing
 
     @Test func `the wish for a state is read as it was written`() throws {
         let wish = ForwardedRequest.snapshotWanted(group: 1, StateWish(atLeast: LogIndex(1 << 60), from: .leader))
-        #expect(try ForwardedRequest(decoding: wish.encoded()) == wish)
+        #expect(try ForwardedRequest(decoding: wish.encoded(), by: .installed) == wish)
     }
 }

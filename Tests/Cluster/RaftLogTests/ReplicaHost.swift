@@ -1,10 +1,10 @@
 import Identifiers
-import InstalledModules
 import RaftCore
 import RaftLog
 import Randomness
 import SimulatedDisk
 import StateStore
+import TestCatalogue
 
 @testable import ProcessEngine
 

@@ -1,11 +1,11 @@
 import Compression
 import Identifiers
-import InstalledModules
 import Outcomes
 import RaftCore
 import Records
 import ReplicaCore
 import StateStore
+import TestCatalogue
 import Testing
 
 @testable import ProcessEngine

@@ -1,10 +1,10 @@
 import Identifiers
-import InstalledModules
 import Outcomes
 import ProcessEngine
 import RaftCore
 import Records
 import StateMachine
+import TestCatalogue
 import Testing
 
 @testable import ReplicaCore

@@ -1,8 +1,8 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import TestCatalogue
 import Testing
 
 @testable import StateStore

@@ -1,10 +1,10 @@
 import Identifiers
-import InstalledModules
 import Outcomes
 import ProcessEngine
 import RaftCore
 import ReplicaCore
 import StateStore
+import TestCatalogue
 import Testing
 
 /// Three replicas whose messages are carried by hand.

@@ -1,8 +1,8 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import StateStore
+import TestCatalogue
 import Testing
 
 @testable import ReplicaCore

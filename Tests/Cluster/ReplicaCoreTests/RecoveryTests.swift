@@ -1,9 +1,9 @@
 import Identifiers
-import InstalledModules
 import Outcomes
 import RaftCore
 import ReplicaCore
 import StateStore
+import TestCatalogue
 import Testing
 
 @testable import ProcessEngine

@@ -2,11 +2,11 @@ import BPMNModel
 import BPMNParsing
 import ClusterState
 import Identifiers
-import InstalledModules
 import Outcomes
 import RaftCore
 import ReplicaCore
 import SQLite
+import TestCatalogue
 import Testing
 
 @testable import ProcessEngine

@@ -1,8 +1,8 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import SQLite
 import StateStore
+import TestCatalogue
 import Testing
 
 @Suite struct ArchiveTests {

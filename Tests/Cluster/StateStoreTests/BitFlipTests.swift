@@ -1,10 +1,10 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Randomness
 import SQLite
 import StateStore
+import TestCatalogue
 import Testing
 
 /// Changes bits of files at random, as a disk does. Whatever is changed, nobody gets a wrong answer: what is found is

@@ -1,9 +1,9 @@
 import Comparison
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import SQLite
+import TestCatalogue
 import Testing
 
 @testable import StateStore

@@ -1,7 +1,7 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
+import TestCatalogue
 import Testing
 
 @testable import StateStore

@@ -3,13 +3,13 @@ import ClusterState
 import Foundation
 import Identifiers
 import Identity
-import InstalledModules
 import Objects
 import Randomness
 import Records
 import Runners
 import SQLite
 import Schedules
+import TestCatalogue
 import Testing
 
 @testable import ProcessEngine

@@ -1,9 +1,9 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import SQLite
 import StateStore
+import TestCatalogue
 import Testing
 
 /// A state with a history, and an instance that has ended since the last save.

@@ -1,9 +1,9 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import SQLite
 import StateStore
+import TestCatalogue
 import Testing
 
 private struct Fixture {

@@ -1,9 +1,9 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import SQLite
+import TestCatalogue
 import Testing
 
 @testable import StateStore

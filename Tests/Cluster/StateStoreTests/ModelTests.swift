@@ -1,6 +1,6 @@
 import Identifiers
-import InstalledModules
 import Randomness
+import TestCatalogue
 import Testing
 
 @testable import ProcessEngine

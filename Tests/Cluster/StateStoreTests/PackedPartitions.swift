@@ -1,6 +1,6 @@
-import InstalledModules
 import Records
 import SQLite
+import TestCatalogue
 
 @testable import StateStore
 

@@ -1,6 +1,6 @@
-import InstalledModules
 import ProcessEngine
 import SQLite
+import TestCatalogue
 import Testing
 
 @testable import Records

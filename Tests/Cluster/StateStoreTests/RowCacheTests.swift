@@ -1,8 +1,8 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Randomness
 import Records
+import TestCatalogue
 import Testing
 
 @testable import StateStore

@@ -1,11 +1,11 @@
 import Dispatch
 import Identifiers
-import InstalledModules
 import PlainState
 import Randomness
 import Records
 import SQLite
 import SimulatedDisk
+import TestCatalogue
 import Testing
 
 @testable import ProcessEngine

@@ -1,9 +1,9 @@
 import BPMNModel
 import Foundation
 import Identifiers
-import InstalledModules
 import SQLite
 import StateStore
+import TestCatalogue
 
 @testable import ProcessEngine
 

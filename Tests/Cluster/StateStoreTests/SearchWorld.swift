@@ -1,9 +1,9 @@
 import Foundation
-import InstalledModules
 import ProcessEngine
 import Randomness
 import SQLite
 import StateStore
+import TestCatalogue
 
 /// A live state and a history in a temporary folder, filled at random, and in memory what every view has to show of it.
 final class SearchWorld {

@@ -1,9 +1,9 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import SQLite
 import SimulatedDisk
+import TestCatalogue
 import Testing
 
 @testable import StateStore

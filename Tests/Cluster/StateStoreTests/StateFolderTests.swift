@@ -1,7 +1,7 @@
 import Foundation
 import Identifiers
-import InstalledModules
 import Synchronization
+import TestCatalogue
 import Testing
 
 @testable import StateStore

@@ -1,6 +1,6 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
+import TestCatalogue
 import Testing
 
 @testable import StateStore

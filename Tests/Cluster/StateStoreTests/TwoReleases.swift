@@ -1,8 +1,8 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import StateStore
+import TestCatalogue
 
 /// A table of instances as one release declares it.
 struct OldNote: Record {

@@ -1,9 +1,9 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Randomness
 import Records
 import SQLite
+import TestCatalogue
 import Testing
 
 @testable import StateStore

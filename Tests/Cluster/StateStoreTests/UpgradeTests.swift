@@ -1,12 +1,12 @@
 import ClusterState
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import SQLite
 import SimulatedDisk
 import Synchronization
+import TestCatalogue
 import Testing
 
 @testable import StateStore

@@ -1,9 +1,9 @@
 import ClusterState
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import StateStore
+import TestCatalogue
 import Testing
 
 /// An event with records in its middle.

@@ -1,8 +1,8 @@
 import Identifiers
-import InstalledModules
 import PlainState
 import Records
 import StateMachine
+import TestCatalogue
 import Testing
 
 @testable import Identity

@@ -1,4 +1,3 @@
-import Gateway
 import Identifiers
 import ProcessEngine
 import Records

@@ -1,8 +1,8 @@
 import InstalledFeatures
-import InstalledModules
 import Node
 import StateMachine
 import StateStore
+import TestCatalogue
 import Testing
 
 @Suite struct InstallationTests {

@@ -1,8 +1,8 @@
 import Foundation
-import InstalledModules
 import ProcessEngine
 import Randomness
 import Records
+import TestCatalogue
 import Testing
 
 @Suite struct CodingTests {

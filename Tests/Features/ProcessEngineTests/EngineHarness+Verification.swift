@@ -1,6 +1,6 @@
-import InstalledModules
 import ProcessEngine
 import Records
+import TestCatalogue
 import Testing
 
 @testable import StateStore

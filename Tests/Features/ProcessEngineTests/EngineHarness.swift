@@ -3,11 +3,11 @@ import BPMNParsing
 import FEEL
 import Foundation
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import SQLite
 import StateStore
+import TestCatalogue
 import Testing
 
 /// Reads the models of the tests.

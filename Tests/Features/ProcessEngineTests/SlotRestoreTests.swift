@@ -1,9 +1,9 @@
 import BackupCore
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import StateStore
+import TestCatalogue
 import Testing
 
 /// The logs of a move of the slot of `a` from group 3 to group 1, during which instances of group 2 take its messages.

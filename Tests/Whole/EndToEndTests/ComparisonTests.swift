@@ -1,9 +1,9 @@
 import Foundation
-import InstalledModules
 import JSON
 import ProcessKit
 import SQLite
 import StateMachine
+import TestCatalogue
 import Testing
 
 @testable import Drills

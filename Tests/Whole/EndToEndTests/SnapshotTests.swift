@@ -1,9 +1,9 @@
 import Foundation
-import InstalledModules
 import JSON
 import ProcessKit
 import Randomness
 import SQLite
+import TestCatalogue
 import Testing
 
 @testable import StateStore

@@ -27,7 +27,12 @@ package enum Restore {
     }
 
     /// Restores into a temporary folder within `scratch`, and removes that again.
-    package static func verify(_ path: String, scratch: String, with installation: Installation, progress: @escaping Progress) throws -> [UInt8] {
+    package static func verify(
+        _ path: String,
+        scratch: String,
+        with installation: Installation,
+        progress: @escaping Progress
+    ) throws -> [UInt8] {
         let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         defer { try? FileManager.default.removeItem(atPath: data) }
         var report = try restore(path, until: nil, for: .verify, into: data, as: nil, installation, progress)
@@ -67,7 +72,14 @@ package enum Restore {
         try check(founder, replaces: backup.manifest.clusterID)
         let target = try RestoreTarget(path: data, installation)
         defer { target.discard() }
-        let restored = try RollForward(backup, until: until, for: purpose, into: data, with: installation, progress: progress)
+        let restored = try RollForward(
+            backup,
+            until: until,
+            for: purpose,
+            into: data,
+            with: installation,
+            progress: progress
+        )
         var report = restored.report
         report.set("backup", .string(backup.path))
         progress("saving")

@@ -30,12 +30,23 @@ final class RestoredGroup {
     private let coordinator: any GroupCoordinator
 
     /// Copies a snapshot and checks its files against their hashes.
-    init(_ snapshot: SnapshotManifest, from source: String, for purpose: RollForward.Purpose, into data: String, with installation: Installation) throws {
+    init(
+        _ snapshot: SnapshotManifest,
+        from source: String,
+        for purpose: RollForward.Purpose,
+        into data: String,
+        with installation: Installation
+    ) throws {
         replay = EntryReplay(catalogue: installation.catalogue)
         coordinator = installation.coordinator
         group = snapshot.group
         let historyPath = group == .cluster ? nil : "\(data)/history"
-        let folder = try StateFolder(path: "\(data)/state", historyPath: historyPath, group: group, schema: installation.schema)
+        let folder = try StateFolder(
+            path: "\(data)/state",
+            historyPath: historyPath,
+            group: group,
+            schema: installation.schema
+        )
         let incoming = purpose == .salvage ? source : try folder.makeIncoming()
         if purpose != .salvage { try Self.copy(snapshot, from: source, to: incoming) }
         comparedDigests = purpose == .restore ? 0 : 1

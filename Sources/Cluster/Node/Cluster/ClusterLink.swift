@@ -34,7 +34,9 @@ package final class ClusterLink: Sendable {
     }
 
     /// Knows where others are from the node's own settings.
-    convenience init(_ settings: ClusterSettings, node: NodeID, folder: DataFolder, schema: Schema, logger: Logger) throws {
+    convenience init(_ settings: ClusterSettings, node: NodeID, folder: DataFolder, schema: Schema, logger: Logger)
+        throws
+    {
         var seeds: [NodeID: PeerAddress] = [:]
         for member in settings.members {
             seeds[NodeID(member.node)] = PeerAddress(host: member.address.host, port: UInt16(member.address.port))

@@ -327,7 +327,9 @@ enum ForwardedAnswer {
     }
 
     /// What came of a request to another node.
-    static func outcome(_ result: Result<[UInt8], TransportError>, of node: NodeID, by catalogue: Catalogue) -> RequestOutcome {
+    static func outcome(_ result: Result<[UInt8], TransportError>, of node: NodeID, by catalogue: Catalogue)
+        -> RequestOutcome
+    {
         do {
             return try decode(try result.get(), by: catalogue)
         } catch let error as TransportError {

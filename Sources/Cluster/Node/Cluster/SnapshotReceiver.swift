@@ -116,7 +116,9 @@ final class SnapshotReceiver: Sendable {
     func offered(_ message: RaftMessage, to runner: GroupRunner, in folder: String) {
         guard case .snapshot(let snapshot) = message.body, read(snapshot.data) != nil else { return }
         groups.withLock { groups in
-            if groups[runner.group] == nil { groups[runner.group] = Group(folder: IncomingFolder(path: folder, schema: schema)) }
+            if groups[runner.group] == nil {
+                groups[runner.group] = Group(folder: IncomingFolder(path: folder, schema: schema))
+            }
         }
         let committed = runner.view.withLock { $0.commitIndex }
         decide(for: runner) { $0.offered(message, committed: committed) }

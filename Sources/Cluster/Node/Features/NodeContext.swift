@@ -2,8 +2,8 @@ package import Gateway
 package import Identifiers
 package import Logging
 package import NIOPosix
-package import RaftLog
 import RaftCore
+package import RaftLog
 package import Records
 import ReplicaCore
 package import StateStore

@@ -1,5 +1,5 @@
 import Alarms
-package import Gateway
+import Gateway
 package import HTTPAPI
 import Health
 import Identifiers

@@ -1,5 +1,5 @@
 import Alarms
-package import ArgumentParser
+import ArgumentParser
 import ClusterTransport
 import Gateway
 import Health
@@ -11,7 +11,12 @@ import Synchronization
 
 extension AlarmsFeature {
     package func nodeService(on node: NodeContext) throws -> (any NodeService)? {
-        NodeHealth(runner: try HealthRunner(node), sensors: HealthSensors(node), groups: node.groups)
+        NodeHealth(
+            runner: try HealthRunner(node),
+            sensors: HealthSensors(node),
+            groups: node.groups,
+            hasTenants: node.configuration.hasTenants
+        )
     }
 }
 

@@ -28,10 +28,6 @@ package protocol HealthGateway: Sendable {
     var picture: ClusterPicture { get }
     var board: AlarmBoard { get }
 
-    /// In the Prometheus text format.
-    ///
-    /// - Parameter hasTenants: whether tenants are kept apart, so that no label may have a name that one has chosen.
-    func metricsText(hasTenants: Bool) -> String
     func change(_ change: AlarmChange, timeout: Duration) async -> RequestOutcome
     /// Sends a test notification from this node, and waits for the receiver.
     func test(channel: String) async -> RequestOutcome

@@ -11,11 +11,13 @@ struct NodeHealth: HealthGateway {
     let runner: HealthRunner
     let sensors: HealthSensors
     let groups: NodeGroups
+    /// Whether tenants are kept apart, so that no label may have a name that one has chosen.
+    let hasTenants: Bool
 
     var picture: ClusterPicture { runner.monitor.withLock { $0.picture } }
     var board: AlarmBoard { runner.board }
 
-    func metricsText(hasTenants: Bool) -> String { HealthMetrics(self, hasTenants: hasTenants).text }
+    var metricsText: String { HealthMetrics(self, hasTenants: hasTenants).text }
 
     func change(_ change: AlarmChange, timeout: Duration) async -> RequestOutcome {
         let outcome = await runner.record([change], timeout: timeout)

@@ -2,19 +2,19 @@ import ArgumentParser
 import Authentication
 import Gateway
 import Glibc
-import IdentityFeature
-import Logging
-import Node
+import Identity
+package import Logging
+package import Node
 
 /// Whether clients have to log in, and how. All nodes of a cluster are given the same.
-struct LoginOptions: ParsableArguments {
+package struct LoginOptions: ParsableArguments {
     private static let setupTokenFile = "setup-token"
 
     @Flag(help: "Require a login, check permissions and keep an audit log: see docs/security.md.")
-    var auth = false
+    package var auth = false
 
     @Flag(help: "Keep tenants apart: everybody sees only the tenants that they are members of.")
-    var multiTenancy = false
+    package var multiTenancy = false
 
     @Flag(help: "Refuse all requests while this node is cut off from the majority and could miss a revocation.")
     var authStrict = false
@@ -43,7 +43,9 @@ struct LoginOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The claim that lists the groups.", valueName: "claim"))
     var oidcGroupsClaim: String?
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         guard auth || !multiTenancy && !authStrict && oidcIssuer == nil else {
             throw ValidationError("Expected --auth beside --multi-tenancy, --auth-strict and --oidc-issuer.")
         }
@@ -65,12 +67,13 @@ struct LoginOptions: ParsableArguments {
         }
     }
 
-    /// Nil without `--auth`. If it fails, the node is stopped.
+    /// Nil without `--auth`.
     ///
     /// - Parameter isLocal: whether only users of this machine can reach the server.
-    func gate(of node: ThalwegNode, data: String, isLocal: Bool, _ logger: Logger) async throws -> Gatekeeper? {
+    package func gate(of node: ThalwegNode, isLocal: Bool, _ logger: Logger) throws -> Gatekeeper? {
+        let identities = node.services.required((any IdentityGateway).self)
         guard auth else {
-            if node.identities.lastKnown.isSetUp {
+            if identities.lastKnown.isSetUp {
                 logger.warning("this server has accounts, but was started without --auth: everybody may do everything")
             }
             return nil
@@ -79,18 +82,13 @@ struct LoginOptions: ParsableArguments {
         (settings.hasTenants, settings.isStrict, settings.userRate) = (multiTenancy, authStrict, userRateLimit)
         settings.setupToken = isLocal ? nil : SecretHash.randomText(bytes: 32)
         settings.provider = provider.map { IdentityProvider($0, logger: logger) }
-        let gate = Gatekeeper(settings, identities: node.identities, commands: node.commands, logger: logger)
-        let path = "\(data)/\(Self.setupTokenFile)"
+        let gate = Gatekeeper(settings, identities: identities, commands: node.commands, logger: logger)
+        let path = "\(node.folder.path)/\(Self.setupTokenFile)"
         unlink(path)
-        guard !node.identities.lastKnown.isSetUp else { return gate }
+        guard !identities.lastKnown.isSetUp else { return gate }
         var command = "thalweg admin init NAME"
         if let token = settings.setupToken {
-            do {
-                try node.keep(secret: token, as: Self.setupTokenFile)
-            } catch {
-                await node.stop()
-                throw ServeFailure("thalweg cannot start: \(error)")
-            }
+            try node.folder.keep(secret: token, as: Self.setupTokenFile)
             command += " --setup-token-file \(path)"
         }
         logger.notice("this node knows of no administrator; create one", metadata: ["command": "\(command)"])

@@ -3,6 +3,8 @@ import Gateway
 import Identifiers
 import Node
 import Records
+import StateMachine
+import Synchronization
 
 /// Tells what has changed in all groups of instances, on this node or not.
 struct NodeChanges: ChangeGateway, NodeService {

@@ -1,3 +1,5 @@
+package import Gateway
+
 /// A stretch of the whole log of one attempt at a job, which one node keeps (decision 165).
 package struct JobLogPart: Hashable, Sendable {
     package var node: UInt64 = 0

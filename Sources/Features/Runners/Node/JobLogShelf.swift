@@ -1,6 +1,5 @@
 import Dispatch
 import Foundation
-import Gateway
 import Node
 import Records
 import Synchronization

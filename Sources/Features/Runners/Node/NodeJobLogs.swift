@@ -5,6 +5,7 @@ import Node
 import RaftCore
 import Records
 import ReplicaCore
+import StateMachine
 
 /// Keeps pieces of logs on this node, and fetches those of the others.
 struct NodeJobLogs: JobLogGateway, NodeService {

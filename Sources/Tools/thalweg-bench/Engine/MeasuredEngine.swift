@@ -2,11 +2,11 @@ import BPMNModel
 import BPMNParsing
 import Dispatch
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import Records
 import StateMachine
 import StateStore
+import TestCatalogue
 
 /// The engine over its state, without consensus, log and network: one input after the other, in this thread. The state
 /// is saved as on a node: when there is much to save, by another thread, while this one goes on.

@@ -1,9 +1,9 @@
 import Identifiers
-import InstalledModules
 import ProcessEngine
 import RaftCore
 import Records
 import ReplicaCore
+import TestCatalogue
 
 /// What nodes tell and ask each other where each has only some groups.
 extension FuzzTarget {

@@ -1,9 +1,9 @@
 import Identifiers
-import InstalledModules
 import RaftCore
 import Records
 import ReplicaCore
 import StateMachine
+import TestCatalogue
 
 /// What replicas send each other and keep: batches of events, commands, answers.
 extension FuzzTarget {
