@@ -20,9 +20,8 @@ import Testing
     func `a body of the published size is accepted, and one byte more is not`(groups: Int) async throws {
         try await TestServer.with { server in
             try await server.start(["--groups", "\(groups)"])
-            let limit = Int(
-                try await server.call(.get("/v2/system/configuration"))["deployment"].integer("maxRequestSize")
-            )
+            let settings = try await server.call(.get("/v2/system/configuration"))
+            let limit = Int(try #require(settings["deployment"].integer("maxRequestSize")))
             let message = #"{"name":"large","timeToLive":60000,"correlationKey":"@"}"#
 
             for (bytes, status) in [(limit, 200), (limit + 1, 413)] {
