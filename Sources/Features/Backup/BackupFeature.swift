@@ -1,3 +1,5 @@
+import BackupCommands
+package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 
@@ -6,4 +8,6 @@ package struct BackupFeature: Feature {
     package init() {}
 
     package var routes: [Route] { BackupRoutes.routes }
+
+    package var commands: Subcommands { backupCommands }
 }

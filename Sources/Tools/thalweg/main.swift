@@ -1,10 +1,13 @@
 import ArgumentParser
+import ClusterAdminCommands
 import CommandLineClient
 import Drills
 import FeatureKit
 import InstalledFeatures
+import Logging
 import NIOCore
 import NIOPosix
+import Node
 
 /// The one binary: server and client.
 struct Thalweg: AsyncParsableCommand {
@@ -20,17 +23,13 @@ struct Thalweg: AsyncParsableCommand {
     static var isServing: Bool { CommandLine.arguments.dropFirst().first == "serve" }
 
     private static var groups: [CommandGroup] {
-        let own: Subcommands = [
-            .data: [BackupCommand.self, RestoreCommand.self, RecoverCommand.self],
-            .cluster: [ServeCommand.self, ClusterCommand.self, LogCommand.self],
-        ]
+        let server: Subcommands = [.cluster: [ServeCommand.self]]
         let tools: Subcommands = [.cluster: DrillCommands.subcommands, .security: [ContextCommand.self]]
-        let all = [own] + installedFeatures.map(\.commands) + [tools]
+        let all = [server] + installedFeatures.map(\.commands) + [tools]
         return HelpGroup.allCases.map { group in
             CommandGroup(name: group.rawValue, subcommands: all.flatMap { $0[group] ?? [] })
         }
     }
-
 }
 
 if Thalweg.isServing {
@@ -38,5 +37,8 @@ if Thalweg.isServing {
     // blocks; commands wait on their group's thread, queries on threads of their own. Where the runtime does not
     // allow it, all works as before, a little slower.
     NIOSingletons.unsafeTryInstallSingletonPosixEventLoopGroupAsConcurrencyGlobalExecutor()
+} else {
+    let logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
+    ServerProduct.register(version: ThalwegVersion.current, logger: logger) { .installed }
 }
 await ClientCommands.main(Thalweg.self)

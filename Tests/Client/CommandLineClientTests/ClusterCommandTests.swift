@@ -175,7 +175,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
     private struct Root: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "cluster",
-            subcommands: clusterSubcommands
+            subcommands: ClusterCommand.configuration.subcommands
         )
     }
 

@@ -85,13 +85,13 @@ private var featureCommands: [any ParsableCommand.Type] {
                     ? [command] : lists(children)
             }
         }
-        let all = lists(featureCommands + clusterSubcommands)
+        let all = lists(featureCommands)
 
         let unwatched = all.filter { !$0.helpMessage(columns: 200).contains("--watch") }.map { "\($0)" }
 
-        // The contexts are a file of this machine, and a comparison reads every row.
+        // Contexts and backups are files on this machine, and a comparison reads every row.
         #expect(all.count > 15)
-        #expect(unwatched == ["\(ContextCommand.List.self)", "\(ClusterCompareCommand.self)"])
+        #expect(unwatched.sorted() == ["BackupListCommand", "\(ClusterCompareCommand.self)", "\(ContextCommand.List.self)"])
     }
 
     @Test(arguments: [["--help"], ["help", "work"], ["work", "--help"]])

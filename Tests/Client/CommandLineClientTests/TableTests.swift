@@ -1,6 +1,7 @@
 import Testing
 
 @testable import CommandLineClient
+@testable import ProcessesCommands
 
 @Suite struct TableTests {
     private static func sample() -> Table {

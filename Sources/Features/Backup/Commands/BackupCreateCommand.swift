@@ -1,12 +1,12 @@
-package import ArgumentParser
+import ArgumentParser
 import CommandLineClient
 import JSON
 import ProcessKit
 import Synchronization
 
 /// `backup create`: has a running server take a backup, and waits for it.
-package struct BackupCreateCommand: AsyncParsableCommand {
-    package static let configuration = CommandConfiguration(
+struct BackupCreateCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
         commandName: "create",
         abstract: "Take a backup of a running server or cluster now.",
         discussion: """
@@ -22,9 +22,7 @@ package struct BackupCreateCommand: AsyncParsableCommand {
 
     @OptionGroup var common: CommonOptions
 
-    package init() {}
-
-    package func run() async throws {
+    func run() async throws {
         try await common.perform { session in
             let status = try await Self.take(session)
             guard status.text("failure").isEmpty, let backup = status.member("items")?.arrayValue?.last else {

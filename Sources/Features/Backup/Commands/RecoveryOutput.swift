@@ -5,15 +5,15 @@ import ProcessKit
 import Synchronization
 
 /// What `backup list`, `backup verify`, `restore` and `recover` print. Their reports arrive as JSON.
-package final class RecoveryOutput: Sendable {
+final class RecoveryOutput: Sendable {
     private let isJSON: Bool
     private let terminal = Terminal.current()
     private let lastProgress = Mutex((purpose: "", time: ContinuousClock.now))
 
-    package init(isJSON: Bool) { self.isJSON = isJSON }
+    init(isJSON: Bool) { self.isJSON = isJSON }
 
     /// Runs a command; a failure becomes a message on standard error and exit code 1.
-    package func perform(_ body: (RecoveryOutput) async throws -> Void) async throws {
+    func perform(_ body: (RecoveryOutput) async throws -> Void) async throws {
         Interrupts.ignoreBrokenPipes()
         do {
             try await body(self)
@@ -25,7 +25,7 @@ package final class RecoveryOutput: Sendable {
     }
 
     /// Tells a terminal about each new step. What follows a comma is detail, shown at most every two seconds.
-    package func progress(_ text: String) {
+    func progress(_ text: String) {
         guard terminal.showsProgress else { return }
         let purpose = String(text.prefix { $0 != "," })
         lastProgress.withLock { last in
@@ -36,7 +36,7 @@ package final class RecoveryOutput: Sendable {
     }
 
     /// Prints the backups of a folder; throws if some cannot be read.
-    package func list(_ report: [UInt8]) throws {
+    func list(_ report: [UInt8]) throws {
         let list = try show(report) { list in
             var table = Table([.key("BACKUP"), .key("CLUSTER"), .key("RESTORES UNTIL"), .number("MIB")])
             let items = list["items"].arrayValue ?? []
@@ -50,24 +50,24 @@ package final class RecoveryOutput: Sendable {
     }
 
     /// Prints the result of a trial restore.
-    package func verified(_ report: [UInt8]) throws {
+    func verified(_ report: [UInt8]) throws {
         try show(report) { ["\($0.text("backup")) is intact.", Self.reach($0), ""] + groupLines($0) }
     }
 
     /// Prints the result of a restore, and what to do next.
-    package func restored(_ report: [UInt8]) throws {
+    func restored(_ report: [UInt8]) throws {
         try show(report) { ["Restored \($0.text("backup")).", Self.reach($0), ""] + groupLines($0) + Self.next($0) }
     }
 
     /// Prints the result of a recovery, and what to do next.
-    package func recovered(_ report: [UInt8]) throws {
+    func recovered(_ report: [UInt8]) throws {
         try show(report) {
             ["Recovered. Stop the other survivors now; they belong to the old cluster."] + Self.next($0)
         }
     }
 
     /// Shows what a recovery would keep and lose, and throws unless the operator confirms with the cluster's id.
-    package func confirmRecovery(_ report: [UInt8], answer: String?) throws {
+    func confirmRecovery(_ report: [UInt8], answer: String?) throws {
         let plan = try JSONParser.parse(report)
         let id = plan.text("oldClusterId")
         if !isJSON || answer == nil { try show(report, or: planLines) }

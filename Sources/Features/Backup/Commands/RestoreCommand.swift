@@ -1,10 +1,10 @@
 import ArgumentParser
-import BackupCommands
+import ClusterAdminCommands
 import ClusterCertificates
+import CommandLineClient
 import Foundation
 import Gateway
 import HTTPAPI
-import InstalledFeatures
 import Logging
 import Node
 
@@ -43,10 +43,10 @@ struct FounderOptions: ParsableArguments {
     /// Nil for a single server. Certificates that an earlier attempt has made are used again.
     func settings() throws -> ClusterSettings? {
         guard let certs, let address else { return nil }
-        let own = try FormatOptions.address(address, "--address")
+        let own = try NodeAddress.argument(address, "--address")
         if let newCa, access("\(certs)/\(CertificateFolder.certificateName)", F_OK) != 0 {
             guard access("\(newCa)/\(CertificateFolder.authorityName)", F_OK) != 0 else {
-                throw ServeFailure(
+                throw ClientFailure.refused(
                     "'\(newCa)' already contains a CA; give --new-ca a new folder"
                 )
             }
@@ -62,7 +62,7 @@ struct FounderOptions: ParsableArguments {
             clusterID: identity.clusterID.description,
             certificates: try ClusterSettings.absolute(certs),
             members: [ClusterMember(node: identity.nodeID, address: own)],
-            listen: try listen.map { try FormatOptions.address($0, "--listen") }
+            listen: try listen.map { try NodeAddress.argument($0, "--listen") }
         )
     }
 }
@@ -114,7 +114,7 @@ struct RestoreCommand: AsyncParsableCommand {
                     until: until,
                     into: founder.data,
                     as: settings,
-                    with: .installed,
+                    with: ServerProduct.current.installation(),
                     progress: output.progress
                 )
             )
@@ -159,16 +159,16 @@ struct RecoverCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
+        var logger = ServerProduct.current.logger
         // Else the survivor repeats all its alarms in the middle of the plan.
         logger.logLevel = .critical
         let survivor = NodeConfiguration(
-            installation: .installed,
+            installation: ServerProduct.current.installation(),
             dataFolder: from,
             // The server's own retention is not known here, so nothing may expire.
             historyRetention: .seconds(100 * 365 * 86_400),
             host: "",
-            version: ThalwegVersion.current,
+            version: ServerProduct.current.version,
             onFailure: { [logger] reason in
                 logger.critical("this survivor cannot run; use another", metadata: ["reason": "\(reason)"])
                 _exit(70)

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ClusterAdminCommands
 import ClusterCertificates
 import CommandLineClient
 import Foundation
@@ -20,7 +19,8 @@ struct ClusterCommand: ParsableCommand {
               thalweg cluster local
               thalweg cluster status --server http://10.0.0.1:8080
             """,
-        subcommands: clusterSubcommands + [
+        subcommands: [
+            ClusterStatusCommand.self, ClusterMembersCommand.self, ClusterIDCommand.self, ClusterAddCommand.self, ClusterPromoteCommand.self, ClusterRemoveCommand.self, ClusterTransferLeaderCommand.self, ClusterGroupsCommand.self, ClusterPlanCommand.self, ClusterPauseMovesCommand.self, ClusterResumeMovesCommand.self, ClusterCompareCommand.self, ClusterChooseStateCommand.self,
             ClusterInitCommand.self, ClusterOpenCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self,
             ClusterLocalCommand.self, ClusterResetStateCommand.self,
         ]
@@ -62,14 +62,8 @@ struct FormatOptions: ParsableArguments {
         try usage { try CertificateFolder.read(certs) }
     }
 
-    func listenAddress() throws -> NodeAddress? { try listen.map { try FormatOptions.address($0, "--listen") } }
+    func listenAddress() throws -> NodeAddress? { try listen.map { try NodeAddress.argument($0, "--listen") } }
 
-    static func address(_ text: String, _ option: String) throws -> NodeAddress {
-        guard let address = NodeAddress(text) else {
-            throw ValidationError("Expected an address like 10.0.0.1:9301 for \(option), but got '\(text.prefix(80))'.")
-        }
-        return address
-    }
 }
 
 /// `cluster init`: formats a founder's data folder.
@@ -210,7 +204,7 @@ struct JoinOptions: ParsableArguments {
         replacing lost: [Int] = []
     ) async throws {
         let identity = try format.identity()
-        let own = try FormatOptions.address(address, "--address")
+        let own = try NodeAddress.argument(address, "--address")
         let listen = try format.listenAddress()
         try usage { try ClusterSettings.checkUnused(format.data) }
         var wish = ClusterJoin(

@@ -1,23 +1,23 @@
-package import CommandLineClient
+import CommandLineClient
 import JSON
 
 /// A node's way into a running cluster.
-package struct ClusterJoin: Sendable {
-    package var node: UInt64
+struct ClusterJoin: Sendable {
+    var node: UInt64
     /// As its certificate says.
-    package var clusterID: String
+    var clusterID: String
     /// Where the others reach it: `host:port`.
-    package var address: String
+    var address: String
     /// How long to wait until it runs and has caught up, to give it its vote then; nil leaves that to the operator.
-    package var promotionTimeout: Duration?
+    var promotionTimeout: Duration?
     /// Whether the node asks for its vote by itself.
-    package var promotesItself = false
+    var promotesItself = false
     /// Whether it is to have everything and never vote.
-    package var isStandby = false
+    var isStandby = false
     /// Lost members to remove first.
-    package var replaces: [Int] = []
+    var replaces: [Int] = []
 
-    package init(node: UInt64, clusterID: String, address: String, promotionTimeout: Duration?) {
+    init(node: UInt64, clusterID: String, address: String, promotionTimeout: Duration?) {
         self.node = node
         self.clusterID = clusterID
         self.address = address
@@ -32,7 +32,7 @@ extension CommonOptions {
     /// - Parameters:
     ///   - dataFolder: for the advice how to start the node.
     ///   - format: gets the members the cluster has, and how many groups of instances; makes the node's data folder.
-    package func join(
+    func join(
         _ wish: ClusterJoin,
         dataFolder: String,
         format: (_ members: [(node: UInt64, address: String)], _ groups: Int) throws -> Void

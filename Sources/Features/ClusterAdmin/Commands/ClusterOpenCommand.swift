@@ -1,10 +1,7 @@
 import ArgumentParser
 import ClusterCertificates
 import Gateway
-import Logging
 import Node
-import ServiceLifecycle
-import Synchronization
 
 /// `cluster open`: turns a single server into the first node of a cluster.
 struct ClusterOpenCommand: AsyncParsableCommand {
@@ -30,7 +27,7 @@ struct ClusterOpenCommand: AsyncParsableCommand {
 
     func run() async throws {
         let identity = try format.identity()
-        let own = ClusterMember(node: identity.nodeID, address: try FormatOptions.address(address, "--address"))
+        let own = ClusterMember(node: identity.nodeID, address: try NodeAddress.argument(address, "--address"))
         let listen = try format.listenAddress()
         do {
             let settings = try ClusterSettings(
@@ -48,42 +45,5 @@ struct ClusterOpenCommand: AsyncParsableCommand {
             "\(format.data) is node \(own.node) of cluster \(identity.clusterID) now; add two more nodes with: "
                 + "thalweg cluster join --voter"
         )
-    }
-}
-
-/// Ends a single server gracefully when `cluster open` asks for it, so that it can start anew as a cluster's node.
-final class OpeningWatch: Service {
-    private let node: ThalwegNode
-    private let data: String
-    private let stop: StopRequest
-    private let logger: Logger
-    private let state = Mutex<RestartInPlace?>(nil)
-
-    init(node: ThalwegNode, data: String, stop: StopRequest, logger: Logger) {
-        self.node = node
-        self.data = data
-        self.stop = stop
-        self.logger = logger
-    }
-
-    /// Nil unless the server has ended for that, and nobody has told it to stop meanwhile.
-    var restart: RestartInPlace? { stop.isRequested ? nil : state.withLock { $0 } }
-
-    func run() async throws {
-        try? await cancelWhenGracefulShutdown {
-            while true {
-                try await Task.sleep(for: .milliseconds(250))
-                await self.look()
-            }
-        }
-    }
-
-    private func look() async {
-        guard state.withLock({ $0 == nil }), ClusterOpening.isDue(folder: data),
-            let restart = RestartInPlace(port: await node.status.clusterStatus().port)
-        else { return }
-        logger.notice("becomes the first node of a cluster; requests wait for a moment")
-        state.withLock { $0 = restart }
-        stop.endServing()
     }
 }

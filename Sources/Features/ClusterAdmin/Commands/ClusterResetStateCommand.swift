@@ -1,6 +1,5 @@
 import ArgumentParser
 import Foundation
-import InstalledFeatures
 import Logging
 import Node
 
@@ -43,14 +42,14 @@ struct ClusterResetStateCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
+        var logger = ServerProduct.current.logger
         logger.logLevel = .warning
         let others = try usage { try members.map { try ClusterSettings.members($0) } }
         let results: [StateReset.Result]
         do {
             results = try await StateReset.run(
                 dataFolder: data,
-                with: .installed,
+                with: ServerProduct.current.installation(),
                 members: others,
                 timeout: .seconds(timeout),
                 logger: logger

@@ -1,6 +1,5 @@
 import ArgumentParser
 import CommandLineClient
-import InstalledFeatures
 import Node
 import StateMachine
 
@@ -72,7 +71,7 @@ struct LogShowCommand: ParsableCommand {
             isJSON: isJSON
         )
         try ClientCommands.readingFiles(isJSON: isJSON) {
-            try LogListing.show(dataFolder: data, selection, by: .installed) { try Console.line($0) }
+            try LogListing.show(dataFolder: data, selection, by: ServerProduct.current.installation().catalogue) { try Console.line($0) }
         }
     }
 }

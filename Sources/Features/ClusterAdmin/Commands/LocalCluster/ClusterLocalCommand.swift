@@ -1,5 +1,4 @@
 import ArgumentParser
-import ClusterAdminCommands
 import ClusterCertificates
 import Foundation
 import Gateway

@@ -13,21 +13,21 @@ import SystemPackage
 #endif
 
 /// A cluster whose nodes all run on this machine, as processes of their own: to try it out and to kill one.
-package struct LocalCluster: Sendable {
+struct LocalCluster: Sendable {
     /// Remembers nodes and ports in the cluster's folder.
-    package static let definitionName = "local.json"
+    static let definitionName = "local.json"
     /// How long nodes may take to shut down.
     static let stopPatience: Duration = .seconds(20)
 
-    package let folder: String
-    package let definition: LocalClusterDefinition
+    let folder: String
+    let definition: LocalClusterDefinition
 
     /// Takes up the cluster in `folder`, or plans a new one there: free ports are chosen and remembered.
     ///
     /// - Parameters:
     ///   - wanted: nil takes what the folder has, or three nodes from port 8080 on.
     ///   - isFresh: throws away what is in the folder, if it is such a cluster.
-    package init(folder: String, wanted: LocalClusterDefinition?, isFresh: Bool) throws {
+    init(folder: String, wanted: LocalClusterDefinition?, isFresh: Bool) throws {
         self.folder = try Self.absolute(folder)
         let file = "\(self.folder)/\(Self.definitionName)"
         if isFresh { try Self.remove(self.folder, file) }
@@ -50,9 +50,9 @@ package struct LocalCluster: Sendable {
         try Self.write(definition.json, to: file)
     }
 
-    package func dataFolder(_ node: LocalClusterDefinition.Node) -> String { "\(folder)/node-\(node.nodeID)/data" }
-    package func certificates(_ node: LocalClusterDefinition.Node) -> String { "\(folder)/node-\(node.nodeID)/certs" }
-    package var authority: String { "\(folder)/ca" }
+    func dataFolder(_ node: LocalClusterDefinition.Node) -> String { "\(folder)/node-\(node.nodeID)/data" }
+    func certificates(_ node: LocalClusterDefinition.Node) -> String { "\(folder)/node-\(node.nodeID)/certs" }
+    var authority: String { "\(folder)/ca" }
 
     // MARK: Folder
 
@@ -168,7 +168,7 @@ extension LocalCluster {
     ///
     /// - Parameter binary: the program to run as `BINARY serve ...`.
     /// - Throws: `LocalClusterError` if every node ended by itself.
-    package func run(binary: String) async throws {
+    func run(binary: String) async throws {
         Interrupts.ignoreBrokenPipes()
         let running = RunningNodes()
         let style = Terminal.current().style

@@ -2,39 +2,39 @@ import CommandLineClient
 import JSON
 
 /// Why a cluster cannot be run on this machine, and what to do.
-package struct LocalClusterError: Error, Equatable, Sendable, CustomStringConvertible {
-    package let description: String
+struct LocalClusterError: Error, Equatable, Sendable, CustomStringConvertible {
+    let description: String
 
-    package init(_ description: String) { self.description = description }
+    init(_ description: String) { self.description = description }
 }
 
 /// The nodes of a cluster on one machine, with their ports. Written as JSON: by hand (`cluster/local/cluster.json`),
 /// and into the cluster's folder, so that a restart finds the same ports.
-package struct LocalClusterDefinition: Equatable, Sendable {
-    package struct Node: Equatable, Sendable {
-        package var nodeID: UInt64
+struct LocalClusterDefinition: Equatable, Sendable {
+    struct Node: Equatable, Sendable {
+        var nodeID: UInt64
         /// For clients. 0 takes any free one.
-        package var httpPort: Int
+        var httpPort: Int
         /// For the other nodes. 0 takes any free one.
-        package var clusterPort: Int
+        var clusterPort: Int
     }
 
-    package static let version: Int64 = 1
-    package static let nodeLimit = 9
-    package static let firstClusterPort = 9_301
+    static let version: Int64 = 1
+    static let nodeLimit = 9
+    static let firstClusterPort = 9_301
     static let bytesLimit = 64 << 10
 
-    package var nodes: [Node]
+    var nodes: [Node]
     /// Further options for `thalweg serve`, the same for every node.
-    package var serveOptions: [String] = []
+    var serveOptions: [String] = []
 
-    package init(nodes: [Node], serveOptions: [String] = []) {
+    init(nodes: [Node], serveOptions: [String] = []) {
         self.nodes = nodes
         self.serveOptions = serveOptions
     }
 
     /// Nodes 1 to `count` with HTTP ports from `httpPort` on; with `httpPort` 0 all ports are any free ones.
-    package init(count: Int, httpPort: Int) throws(LocalClusterError) {
+    init(count: Int, httpPort: Int) throws(LocalClusterError) {
         guard (1...Self.nodeLimit).contains(count) else {
             throw LocalClusterError("--nodes must be between 1 and \(Self.nodeLimit)")
         }
@@ -51,7 +51,7 @@ package struct LocalClusterDefinition: Equatable, Sendable {
     }
 
     /// Reads a definition; `source` names it in errors.
-    package init(json bytes: [UInt8], source: String) throws(LocalClusterError) {
+    init(json bytes: [UInt8], source: String) throws(LocalClusterError) {
         let document: JSONValue
         do {
             document = try JSONParser.parse(bytes, limits: JSONLimits(bytes: Self.bytesLimit, depth: 4))
@@ -119,7 +119,7 @@ package struct LocalClusterDefinition: Equatable, Sendable {
     }
 
     /// The definition as JSON, one node a line.
-    package var json: String {
+    var json: String {
         let lines = nodes.map { node in
             "    {\"nodeId\": \(node.nodeID), \"httpPort\": \(node.httpPort), \"clusterPort\": \(node.clusterPort)}"
         }

@@ -1,0 +1,3 @@
+package import CommandLineClient
+
+package var backupCommands: Subcommands { [.data: [BackupCommand.self, RestoreCommand.self, RecoverCommand.self]] }

@@ -1,0 +1,63 @@
+import ArgumentParser
+import FeatureKit
+import Foundation
+import Node
+
+/// The options of `serve` for backups.
+struct BackupOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("An existing folder on another disk. Turns backups on.", valueName: "folder"),
+        completion: .directory
+    )
+    var backupDir: String?
+
+    @Option(help: ArgumentHelp("Time between backups, or 'never'. Default: 1d.", valueName: "duration"))
+    var backupEvery: String?
+
+    @Option(
+        help: ArgumentHelp("How often the log is archived: 1s to 60s, or 'never'. Default: 10s.", valueName: "duration")
+    )
+    var backupLogEvery: String?
+
+    @Option(help: ArgumentHelp("How far back a restore must be able to go. Default: 7d.", valueName: "duration"))
+    var backupRetention: String?
+
+    @Option(help: ArgumentHelp("MiB a second that a backup may copy. Default: 32.", valueName: "number"))
+    var backupRate: Int?
+
+    /// Nil for a server that takes no backups.
+    func settings(data: String) throws -> BackupSettings? {
+        guard let backupDir else {
+            guard backupEvery ?? backupLogEvery ?? backupRetention == nil, backupRate == nil else {
+                throw ValidationError("Expected --backup-dir with the other backup options, but it is missing.")
+            }
+            return nil
+        }
+        let paths = [backupDir, data].map { URL(fileURLWithPath: $0).resolvingSymlinksInPath().pathComponents }
+        guard !paths[0].starts(with: paths[1]) else {
+            throw ValidationError("Expected a --backup-dir outside the data folder, but got '\(backupDir)'.")
+        }
+        let rate = backupRate ?? 32
+        guard (1...100_000).contains(rate) else {
+            throw ValidationError("Expected a --backup-rate of 1 to 100000, but got \(rate).")
+        }
+        var settings = BackupSettings(
+            directory: try ClusterSettings.absolute(backupDir),
+            retention: try Self.duration(backupRetention ?? "7d", "--backup-retention"),
+            bytesPerSecond: rate << 20
+        )
+        if backupEvery != "never" { settings.interval = try Self.duration(backupEvery ?? "1d", "--backup-every") }
+        if backupLogEvery != "never" {
+            settings.logInterval = try Self.duration(backupLogEvery ?? "10s", "--backup-log-every")
+        }
+        guard settings.logInterval ?? .zero <= .seconds(60) else {
+            throw ValidationError("Expected at most 60s for --backup-log-every, but got '\(backupLogEvery ?? "")'.")
+        }
+        return settings
+    }
+
+    private static func duration(_ text: String, _ option: String) throws -> Duration {
+        if let duration = Duration(option: text) { return duration }
+        throw ValidationError("Expected a duration like 30s, 12h or 7d for \(option), but got '\(text)'.")
+    }
+}
