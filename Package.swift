@@ -345,13 +345,19 @@ let targets: [Target] = [
     .library(
         "Features/Backup",
         named: "BackupFeature",
-        uses: ["FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "StateMachine", nioHTTP1]
+        uses: [
+            "BackupCommands", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON",
+            "StateMachine", nioHTTP1,
+        ]
     ),
     .library(
         "Features/Backup/Commands",
         named: "BackupCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", "ProcessKit", argumentParser]
+        uses: [
+            "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "Gateway", "HTTPAPI", "JSON", "Node",
+            "ProcessKit", argumentParser, logging,
+        ]
     ),
     .library(
         "Features/Bundles",
@@ -389,7 +395,8 @@ let targets: [Target] = [
         named: "ClusterAdminCommands",
         .cold,
         uses: [
-            "ClusterCertificates", "CommandLineClient", "JSON", "ProcessKit", argumentParser, subprocess, systemPackage,
+            "ClusterCertificates", "CommandLineClient", "Gateway", "JSON", "Node", "ProcessKit", "StateMachine",
+            argumentParser, logging, subprocess, systemPackage,
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
@@ -578,11 +585,10 @@ let targets: [Target] = [
     .program(
         "Tools/thalweg",
         uses: [
-            "AlarmsFeature", "Authentication", "BackupCommands", "ClusterAdminCommands", "ClusterCertificates",
-            "CommandLineClient", "Drills", "FeatureKit", "Fleet", "FleetFeature", "Gateway", "HTTPAPI",
-            "IdentityFeature", "InstalledFeatures", "Node", "ObjectsFeature", "ProcessesFeature", "Runner",
-            "RunnersFeature", "SchedulesFeature", "StateMachine", argumentParser, lifecycle, logging, nioCore, nioPosix,
-            unixSignals,
+            "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
+            "Drills", "FeatureKit", "Fleet", "FleetFeature", "Gateway", "HTTPAPI", "IdentityFeature",
+            "InstalledFeatures", "Node", "ObjectsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
+            "SchedulesFeature", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
         ]
     ),
     .program(

@@ -105,7 +105,9 @@ final class DamageWatch: Sendable {
             state.findings.removeAll { isOver($0.subject) }
             return before - state.findings.count
         }
-        if removed > 0 { logger.notice("damage that was found is there no more", metadata: ["findings": "\(removed)"]) }
+        if removed > 0 {
+            logger.notice("the damage that was found earlier is gone", metadata: ["findings": "\(removed)"])
+        }
     }
 
     /// Why this node is not to be trusted with everything; nil if nothing is damaged.

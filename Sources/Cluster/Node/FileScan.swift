@@ -66,7 +66,7 @@ final class FileScan: Sendable {
             Thread.current.name = "scan"
             while signal.rest(seconds: pace.secondsBetweenPasses) {
                 do { try pass() } catch is Stopped { break } catch {
-                    logger.warning("files could not be scanned; trying on", metadata: ["error": "\(error)"])
+                    logger.warning("cannot scan the files for damage; retrying", metadata: ["error": "\(error)"])
                 }
             }
             finished.signal()

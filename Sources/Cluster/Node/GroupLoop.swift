@@ -364,7 +364,7 @@ final class GroupLoop: @unchecked Sendable {
             logger.info("leads its group", metadata: ["group": "\(runner.group)", "raft.term": "\(term)"])
             guard replica.needsBriefing, let briefing = connections.briefing else { return }
             Task { [runner] in await briefing.brief(runner, term: term) }
-        case .lostLeadership: logger.notice("no longer leads its group", metadata: ["group": "\(runner.group)"])
+        case .lostLeadership: logger.notice("lost leadership of the group", metadata: ["group": "\(runner.group)"])
         case .readReady(let id):
             if runner.group == .cluster || !observers.isEmpty {
                 runner.vitals.lastReadIndex.withLock { [applied = replica.appliedIndex] in $0 = applied }
@@ -507,7 +507,7 @@ final class GroupLoop: @unchecked Sendable {
             )
         case .logFull(let error):
             logger.critical("the disk is full; free some space", metadata: ["error": "\(error)"])
-        case .logHasSpace: logger.notice("there is space again")
+        case .logHasSpace: logger.notice("disk space is available again")
         }
     }
 
@@ -524,7 +524,7 @@ final class GroupLoop: @unchecked Sendable {
         case .stateDamaged(let reason):
             damages += 1
             logger.critical(
-                "the state is wrong; it serves nothing until another member's has taken its place",
+                "the state has diverged; it is not served until it is replaced from another member",
                 metadata: ["group": "\(group)", "reason": "\(reason)"]
             )
         case .stateDoubted(let reason):
@@ -537,7 +537,7 @@ final class GroupLoop: @unchecked Sendable {
         case .stateRepaired(let index):
             repairs += 1
             logger.notice(
-                "another member's state has taken the place of the damaged one",
+                "replaced the damaged state from another member",
                 metadata: ["group": "\(group)", "raft.index": "\(index)"]
             )
         }

@@ -140,7 +140,7 @@ final class GroupStorage {
         } catch let error as RaftLogError where [.diskFull, .corrupted].contains(error.code) {
             // The log only stays as long as it is; the next attempt comes by itself.
             logger.warning(
-                "the log cannot be cut now",
+                "cannot compact the log now",
                 metadata: ["group": "\(group)", "error": "\(error)"]
             )
         }

@@ -233,7 +233,7 @@ struct NodeParts: Sendable {
             try settings.owner.keep(of: base.folder.path)
         } catch {
             base.logger.notice(
-                "no note can be kept beside the data folder, so an emptied one would not be noticed",
+                "cannot write the marker beside the data folder, so an emptied folder would not be detected",
                 metadata: ["error": "\(error)"]
             )
         }

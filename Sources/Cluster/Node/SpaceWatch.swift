@@ -27,7 +27,7 @@ final class SpaceWatch: Sendable {
         if verdict.isNearlyFull {
             logger.critical("commands are refused: the disk is nearly full", metadata: ["free": "\(available)"])
         } else {
-            logger.notice("commands are taken again: there is space on the disk")
+            logger.notice("commands are accepted again: disk space is available")
         }
     }
 }

@@ -88,7 +88,7 @@ package final class ThalwegNode: Sendable {
         } catch let failure as any StorageFailure where failure.isDamage {
             guard try ClusterSettings.load(folder: configuration.dataFolder) != nil else { throw failure }
             logger.critical(
-                "the state is damaged; another member's takes its place before this node starts",
+                "the state is damaged; replacing it from another member before this node starts",
                 metadata: ["error": "\(failure)"]
             )
             try await reset(.allGroups, configuration, logger)
@@ -141,9 +141,9 @@ package final class ThalwegNode: Sendable {
             try cluster.checkCertificate()
             try cluster.link.reloadCertificates()
             parts.context.vitals.readCertificates()
-            logger.notice("the certificates were read anew")
+            logger.notice("reloaded the node's certificates")
         } catch {
-            logger.error("the certificates cannot be used; the present ones stay", metadata: ["error": "\(error)"])
+            logger.error("the new certificates are invalid; keeping the old ones", metadata: ["error": "\(error)"])
         }
     }
 

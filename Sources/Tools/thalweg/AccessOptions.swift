@@ -16,7 +16,7 @@ struct AccessOptions: ParsableArguments {
     var tlsKey: String?
 
     @Option(
-        help: ArgumentHelp("Admit only clients with a certificate from these authorities.", valueName: "file"),
+        help: ArgumentHelp("Accept only clients with a certificate from these CAs.", valueName: "file"),
         completion: .file()
     )
     var tlsClientCa: String?
@@ -32,17 +32,17 @@ struct AccessOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Connections of clients at once; beyond it the longest idle one is closed. Default: 16384, or three "
-                + "quarters of the limit on open files if that is less.",
+            "The maximum number of client connections; beyond it, the longest idle one is closed. Default: 16384, or "
+                + "three quarters of the limit on open files if that is less.",
             valueName: "count"
         )
     )
     var maxConnections: Int?
 
-    @Option(help: ArgumentHelp("The same for one address. Raise it behind a proxy.", valueName: "count"))
+    @Option(help: ArgumentHelp("The same limit for each client address. Raise it behind a proxy.", valueName: "count"))
     var maxConnectionsPerAddress = HTTPAPIConfiguration.Limits().connectionsPerAddress
 
-    @Option(help: ArgumentHelp("Requests a second that one address may send to this node.", valueName: "count"))
+    @Option(help: ArgumentHelp("The limit on requests per second from one address to this node.", valueName: "count"))
     var addressRateLimit: Int64?
 
     @OptionGroup var login: LoginOptions
@@ -54,15 +54,15 @@ struct AccessOptions: ParsableArguments {
 
     func validate() throws {
         guard (tlsCert == nil) == (tlsKey == nil), tlsClientCa == nil || tlsCert != nil else {
-            throw ValidationError("Expected both --tls-cert and --tls-key for TLS.")
+            throw ValidationError("TLS requires both --tls-cert and --tls-key.")
         }
         guard min(maxConnections ?? .max, maxConnectionsPerAddress) >= Self.fewestConnections else {
             throw ValidationError(
-                "Expected at least \(Self.fewestConnections) for --max-connections and --max-connections-per-address."
+                "--max-connections and --max-connections-per-address must be at least \(Self.fewestConnections)."
             )
         }
         if let addressRateLimit, addressRateLimit < 1 {
-            throw ValidationError("Expected a count of at least 1 for --address-rate-limit.")
+            throw ValidationError("--address-rate-limit must be at least 1.")
         }
         for name in allowHost where name.isEmpty || name.contains(where: { ":/*, ".contains($0) }) {
             throw ValidationError("Expected a name like thalweg.example.com for --allow-host, but got '\(name)'.")
@@ -75,8 +75,8 @@ struct AccessOptions: ParsableArguments {
         let danger =
             login.auth ? "passwords would travel in plain text" : "everybody who can reach it could do everything"
         throw ValidationError(
-            "Expected a loopback address, but got '\(host)': \(danger). Serve HTTPS (--tls-cert and --tls-key) with "
-                + "--auth or with client certificates (--tls-client-ca), or add --insecure."
+            "'\(host)' is not a loopback address: \(danger). Serve HTTPS (--tls-cert and --tls-key) with --auth or "
+                + "with client certificates (--tls-client-ca), or add --insecure."
         )
     }
 
@@ -107,8 +107,8 @@ struct AccessOptions: ParsableArguments {
         let room = sysconf(Int32(_SC_OPEN_MAX)) / 4 * 3
         if let maxConnections, maxConnections > room {
             throw ValidationError(
-                "Expected at most \(room) for --max-connections, three quarters of the limit on open files, but got "
-                    + "\(maxConnections); raise that limit (LimitNOFILE, ulimit -n), up to 65536."
+                "--max-connections must be at most \(room), three quarters of the limit on open files. Lower it, or "
+                    + "raise that limit (LimitNOFILE, ulimit -n), up to 65536."
             )
         }
         var limits = HTTPAPIConfiguration.Limits()

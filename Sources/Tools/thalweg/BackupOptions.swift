@@ -22,24 +22,26 @@ struct BackupOptions: ParsableArguments {
     @Option(help: ArgumentHelp("How far back a restore must be able to go. Default: 7d.", valueName: "duration"))
     var backupRetention: String?
 
-    @Option(help: ArgumentHelp("MiB a second that a backup may copy. Default: 32.", valueName: "number"))
+    @Option(help: ArgumentHelp("The backup's copy rate limit, in MiB per second. Default: 32.", valueName: "number"))
     var backupRate: Int?
 
     /// Nil for a server that takes no backups.
     func settings(data: String) throws -> BackupSettings? {
         guard let backupDir else {
             guard backupEvery ?? backupLogEvery ?? backupRetention == nil, backupRate == nil else {
-                throw ValidationError("Expected --backup-dir with the other backup options, but it is missing.")
+                throw ValidationError("The other backup options require --backup-dir.")
             }
             return nil
         }
         let paths = [backupDir, data].map { URL(fileURLWithPath: $0).resolvingSymlinksInPath().pathComponents }
         guard !paths[0].starts(with: paths[1]) else {
-            throw ValidationError("Expected a --backup-dir outside the data folder, but got '\(backupDir)'.")
+            throw ValidationError(
+                "'\(backupDir)' is inside the data folder. Choose a --backup-dir outside it, on another disk."
+            )
         }
         let rate = backupRate ?? 32
         guard (1...100_000).contains(rate) else {
-            throw ValidationError("Expected a --backup-rate of 1 to 100000, but got \(rate).")
+            throw ValidationError("--backup-rate must be between 1 and 100000.")
         }
         var settings = BackupSettings(
             directory: try ClusterSettings.absolute(backupDir),
@@ -51,7 +53,7 @@ struct BackupOptions: ParsableArguments {
             settings.logInterval = try Self.duration(backupLogEvery ?? "10s", "--backup-log-every")
         }
         guard settings.logInterval ?? .zero <= .seconds(60) else {
-            throw ValidationError("Expected at most 60s for --backup-log-every, but got '\(backupLogEvery ?? "")'.")
+            throw ValidationError("--backup-log-every must be at most 60s.")
         }
         return settings
     }

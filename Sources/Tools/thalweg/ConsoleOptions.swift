@@ -6,7 +6,7 @@ import HTTPAPI
 struct ConsoleOptions: ParsableArguments {
     private static let colours = ClusterColour.allCases.map(\.rawValue).joined(separator: ", ")
 
-    @Option(help: ArgumentHelp("What the console calls this cluster, like 'Production'.", valueName: "name"))
+    @Option(help: ArgumentHelp("The cluster's name in the console, like 'Production'.", valueName: "name"))
     var consoleName: String?
 
     @Option(help: ArgumentHelp("Its colour there: \(Self.colours).", valueName: "colour"))
@@ -14,7 +14,7 @@ struct ConsoleOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Where browsers reach another node of this cluster; repeatable. Pages go on there if this one is lost.",
+            "The console URL of another node; repeatable. Browsers fail over to it if this node is lost.",
             valueName: "url"
         )
     )
@@ -22,10 +22,10 @@ struct ConsoleOptions: ParsableArguments {
 
     func validate() throws {
         if let consoleName, !(1...60).contains(consoleName.count) {
-            throw ValidationError("Expected a --console-name of 1 to 60 characters, but got \(consoleName.count).")
+            throw ValidationError("--console-name must have 1 to 60 characters.")
         }
         if let consoleColour, ClusterColour(rawValue: consoleColour) == nil {
-            throw ValidationError("Expected one of \(Self.colours) for --console-colour, but got '\(consoleColour)'.")
+            throw ValidationError("--console-colour must be one of \(Self.colours).")
         }
         if let wrong = consoleUrl.first(where: { Origin($0) == nil }) {
             throw ValidationError("Expected an address like https://thalweg.example.com:8080, but got '\(wrong)'.")

@@ -35,7 +35,7 @@ final class OpeningWatch: Service {
         guard state.withLock({ $0 == nil }), ClusterOpening.isDue(folder: data),
             let restart = RestartInPlace(port: await node.status.clusterStatus().port)
         else { return }
-        logger.notice("becomes the first node of a cluster; requests wait for a moment")
+        logger.notice("becoming the first node of a cluster; requests are delayed briefly")
         state.withLock { $0 = restart }
         stop.endServing()
     }

@@ -21,7 +21,7 @@ struct OwnRunnerOptions: ParsableArguments {
     )
     var isOn = false
 
-    @Option(help: ArgumentHelp("It also takes the jobs with this label; repeatable.", valueName: "name"))
+    @Option(help: ArgumentHelp("Also run jobs with this label; repeatable.", valueName: "name"))
     var runnerLabel: [String] = []
 
     @Option(
@@ -47,7 +47,7 @@ struct OwnRunnerOptions: ParsableArguments {
     )
     var runnerTrust: [String] = []
 
-    @Option(help: ArgumentHelp("How many jobs of each type it works on at the same time.", valueName: "count"))
+    @Option(help: ArgumentHelp("How many jobs of each type the runner runs concurrently.", valueName: "count"))
     var runnerParallel = RunnerSettings().parallel
 
     @Option(help: ArgumentHelp("How long after a crash a job is offered again.", valueName: "duration"))
@@ -74,7 +74,7 @@ struct OwnRunnerOptions: ParsableArguments {
     func validate() throws {
         try settings.validate()
         guard isOn || (runnerLabel + runnerAllowCommand + runnerAllowFolder).isEmpty else {
-            throw ValidationError("Expected --runner beside the runner's labels, commands and folders.")
+            throw ValidationError("The options for the runner's labels, commands and folders require --runner.")
         }
     }
 
@@ -83,7 +83,7 @@ struct OwnRunnerOptions: ParsableArguments {
             let own = [data] + (secretsKeyFile.map { [$0] } ?? [])
             guard !own.contains(where: { Self.lies($0, in: folder) }), !Self.lies(folder, in: data) else {
                 throw ValidationError(
-                    "Expected folders for jobs apart from the node's data and key, but got '\(folder)'."
+                    "'\(folder)' would give jobs access to the node's data or key. Allow a separate folder."
                 )
             }
         }
@@ -105,7 +105,10 @@ struct OwnRunnerOptions: ParsableArguments {
 
     private static func keys(in path: String, data: String) throws -> SecretBox {
         guard !lies(path, in: data) else {
-            throw ValidationError("Expected the key outside of the data folder: a copy of that would have both.")
+            throw ValidationError(
+                "The secrets key is inside the data folder, so a copy of the folder would expose the secrets. Move "
+                    + "the key."
+            )
         }
         // Not `stat`: beside Foundation, a release build takes its fields for CoreFoundation's and refuses them.
         let file = URL(filePath: path).resolvingSymlinksInPath().path
@@ -113,9 +116,13 @@ struct OwnRunnerOptions: ParsableArguments {
         guard let size = (facts?[.size] as? NSNumber)?.intValue, size <= 4_096,
             let mode = (facts?[.posixPermissions] as? NSNumber)?.intValue,
             let box = (try? String(contentsOfFile: path, encoding: .utf8)).flatMap(SecretBox.init(keys:))
-        else { throw ValidationError("Expected a readable file with a key of 64 hexadecimal digits at '\(path)'.") }
+        else {
+            throw ValidationError(
+                "Cannot read a key of 64 hexadecimal digits from '\(path)'. Create one with: openssl rand -hex 32"
+            )
+        }
         guard mode & 0o007 == 0 else {
-            throw ValidationError("Expected a key that others cannot read; run: chmod o= \(path)")
+            throw ValidationError("Other users can read the secrets key; run: chmod o= \(path)")
         }
         return box
     }
@@ -148,7 +155,7 @@ struct OwnRunnerOptions: ParsableArguments {
             onServerRunning: { listening.yield($0) }
         )
         let supervisor = RunnerSupervisor(settings, token: token) {
-            logger.warning("news of the runner", metadata: ["runner": "\($0)"])
+            logger.warning("runner output", metadata: ["runner": "\($0)"])
         }
         api.metrics.append { supervisor.metricsText }
         return [LastAuditEntries(gate: gate), door, OwnRunner(supervisor: supervisor, ports: ports)]

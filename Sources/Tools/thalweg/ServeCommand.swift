@@ -1,5 +1,6 @@
 import AlarmsFeature
 import ArgumentParser
+import ClusterAdminCommands
 import FeatureKit
 import FleetFeature
 import Foundation
@@ -44,7 +45,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: "The address to listen on. Any but loopback needs TLS and --auth, or --insecure.")
     var host = "127.0.0.1"
 
-    @Option(name: .long, help: "The port to listen on; 0 takes any free one and says which.")
+    @Option(name: .long, help: "The port to listen on; 0 picks a free one and prints it.")
     var port = 8080
 
     @Option(
@@ -78,8 +79,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How many groups keep the process instances, settled by the first start. Default: 1. See "
-                + "docs/internals/groups.md for what several groups cannot do yet.",
+            "How many Raft groups store process instances; applies only to the first start. Default: 1. See "
+                + "docs/internals/groups.md for the limits of several groups.",
             valueName: "number"
         )
     )
@@ -87,7 +88,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "MiB a second that this node copies for replicas that move. Repairs are not slowed down.",
+            "The copy rate limit for moving replicas, in MiB per second. Repairs are not limited.",
             valueName: "number"
         )
     )
@@ -105,19 +106,20 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Let time go on from where a clock that was ahead has driven it, like 90s or 2h: see the log.",
+            "Accept that the cluster's time is this far ahead of the clock, like 90s or 2h, after a clock error: see "
+                + "the log.",
             valueName: "duration"
         )
     )
     var clockAhead: String?
 
-    @Flag(name: .long, help: "For tests of processes: let clients move the time on (PUT /v2/clock).")
+    @Flag(name: .long, help: "For testing processes: let clients advance the clock (PUT /v2/clock).")
     var testClock = false
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Steps that a process instance may take at once, with all that it calls, before it has to rest: "
+            "Steps that a process instance, with its child instances, may take before it is throttled: "
                 + "\(Self.bounds(BudgetOptions.bounds.burst)).",
             valueName: "steps"
         )
@@ -127,7 +129,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Steps a second that it then goes on with: \(Self.bounds(BudgetOptions.bounds.perSecond)).",
+            "Steps per second for a throttled instance: \(Self.bounds(BudgetOptions.bounds.perSecond)).",
             valueName: "steps"
         )
     )
@@ -136,8 +138,8 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Steps without ever waiting, after which it is stopped with an incident: "
-                + "\(Self.bounds(BudgetOptions.bounds.total)), not less than --instance-burst.",
+            "Steps without waiting after which an instance is stopped with an incident: "
+                + "\(Self.bounds(BudgetOptions.bounds.total)), and at least --instance-burst.",
             valueName: "steps"
         )
     )
@@ -146,8 +148,8 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Seconds from the beginning of one scan of all files for damage to that of the next: "
-                + "\(Self.scanBounds.lowerBound) to \(Self.scanBounds.upperBound).",
+            "Seconds between the starts of two scans for damaged files: \(Self.scanBounds.lowerBound) to "
+                + "\(Self.scanBounds.upperBound).",
             valueName: "seconds"
         )
     )
@@ -165,10 +167,15 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(name: .long, help: .hidden)
     var openBatches: Int?
 
-    @Option(help: ArgumentHelp("Where this node of a cluster stands, like 'north'.", valueName: "name"))
+    @Option(help: ArgumentHelp("The site of this cluster node, like 'north'.", valueName: "name"))
     var site: String?
 
-    @Option(help: ArgumentHelp("0 to 100; leaders hand over to voters with more. Default: 50.", valueName: "number"))
+    @Option(
+        help: ArgumentHelp(
+            "0 to 100; leadership transfers to voters with a higher priority. Default: 50.",
+            valueName: "number"
+        )
+    )
     var electionPriority: Int?
 
     @OptionGroup(title: "Backups") var backups: BackupOptions
@@ -188,19 +195,19 @@ struct ServeCommand: AsyncParsableCommand {
         let ahead = try clockAheadDuration()
         let budget = try budget()
         guard (0...65_535).contains(port) else {
-            throw ValidationError("Expected a port of 0 to 65535, but got \(port).")
+            throw ValidationError("--port must be between 0 and 65535.")
         }
         guard Self.scanBounds.contains(scanInterval) else {
             let (least, most) = (Self.scanBounds.lowerBound, Self.scanBounds.upperBound)
-            throw ValidationError("Expected a --scan-interval of \(least) to \(most), but got \(scanInterval).")
+            throw ValidationError("--scan-interval must be between \(least) and \(most).")
         }
         if let openBatches, !Self.openBatchBounds.contains(openBatches) {
             let (least, most) = (Self.openBatchBounds.lowerBound, Self.openBatchBounds.upperBound)
-            throw ValidationError("Expected --open-batches of \(least) to \(most), but got \(openBatches).")
+            throw ValidationError("--open-batches must be between \(least) and \(most).")
         }
         if let groupThreads, !Self.threadBounds.contains(groupThreads) {
             let (least, most) = (Self.threadBounds.lowerBound, Self.threadBounds.upperBound)
-            throw ValidationError("Expected --group-threads of \(least) to \(most), but got \(groupThreads).")
+            throw ValidationError("--group-threads must be between \(least) and \(most).")
         }
         try access.check(host: host)
         guard let level = Logger.Level(rawValue: logLevel) else {
@@ -213,9 +220,8 @@ struct ServeCommand: AsyncParsableCommand {
         try ClusterOpening.complete(folder: data)
         if requireCluster, try ClusterSettings.load(folder: data) == nil {
             throw ServeFailure(
-                "Expected '\(data)' to be the data folder of a cluster's node, but it is not: if the disk was "
-                    + "lost, remove the "
-                    + "node from the cluster and let it join anew under another id (thalweg cluster join)"
+                "'\(data)' is not the data folder of a cluster's node. If the disk was lost, remove the node from the "
+                    + "cluster and add it again with a new id (thalweg cluster join)"
             )
         }
         // Otherwise a new data folder would be left behind.
@@ -229,7 +235,7 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.hasTenants = access.login.multiTenancy
         configuration.groupThreads = groupThreads
         guard (1...100_000).contains(moveRate) else {
-            throw ValidationError("Expected a --move-rate of 1 to 100000, but got \(moveRate).")
+            throw ValidationError("--move-rate must be between 1 and 100000.")
         }
         configuration.moveBytesPerSecond = moveRate << 20
         configuration.recentLog = LineLogHandler.recent
@@ -262,9 +268,9 @@ struct ServeCommand: AsyncParsableCommand {
         else {
             let bounds = BudgetOptions.bounds
             throw ValidationError(
-                "Expected --instance-burst of \(Self.bounds(bounds.burst)), --instance-rate of "
-                    + "\(Self.bounds(bounds.perSecond)), and an --instance-budget of \(Self.bounds(bounds.total)) that "
-                    + "is not less than the burst, but got \(instanceBurst), \(instanceRate) and \(instanceBudget)."
+                "--instance-burst must be \(Self.bounds(bounds.burst)), --instance-rate "
+                    + "\(Self.bounds(bounds.perSecond)), and --instance-budget \(Self.bounds(bounds.total)) and "
+                    + "at least the burst. They are \(instanceBurst), \(instanceRate) and \(instanceBudget)."
             )
         }
         return budget
@@ -290,7 +296,7 @@ struct ServeCommand: AsyncParsableCommand {
             scanInterval: Double(scanInterval),
             onFailure: { reason in
                 logger.critical(
-                    "the node cannot go on and stops; start it again after correcting the cause",
+                    "the node cannot continue and exits; fix the cause, then start it again",
                     metadata: ["reason": "\(reason)"]
                 )
                 // Whether the last write reached the disk is unknown: nothing more may be said to anybody.
@@ -374,7 +380,7 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     private func listenFailure(_ reason: String) -> ServeFailure {
-        let taken = "another process listens there already; stop that one, or choose another port with --port"
+        let taken = "another process is already listening there; stop it, or choose another port with --port"
         let isTaken = reason.contains("Address already in use")
         return ServeFailure("thalweg cannot listen on \(host) port \(port): \(isTaken ? taken : reason)")
     }

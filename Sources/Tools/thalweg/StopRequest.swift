@@ -54,6 +54,6 @@ final class StopRequest: Sendable {
         DispatchQueue.global().asyncAfter(deadline: .now() + Self.startPatience) {
             if !self.state.withLock({ $0.isListening }) { _exit(0) }
         }
-        logger.notice("told to stop while starting")
+        logger.notice("received a shutdown signal while starting")
     }
 }

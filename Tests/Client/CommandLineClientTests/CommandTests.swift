@@ -91,7 +91,9 @@ private var featureCommands: [any ParsableCommand.Type] {
 
         // Contexts and backups are files on this machine, and a comparison reads every row.
         #expect(all.count > 15)
-        #expect(unwatched.sorted() == ["BackupListCommand", "\(ClusterCompareCommand.self)", "\(ContextCommand.List.self)"])
+        #expect(
+            unwatched.sorted() == ["BackupListCommand", "\(ClusterCompareCommand.self)", "\(ContextCommand.List.self)"]
+        )
     }
 
     @Test(arguments: [["--help"], ["help", "work"], ["work", "--help"]])

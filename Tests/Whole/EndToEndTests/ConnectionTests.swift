@@ -112,8 +112,8 @@ import Testing
             let inside = ["--secrets-key-file", "\(server.data)/key"]
             let around = ["--runner", "--runner-allow-folder", server.folder]
 
-            #expect(try await run(server.command(inside)).errors.contains("outside of the data folder"))
-            #expect(try await run(server.command(around)).errors.contains("apart from the node's data"))
+            #expect(try await run(server.command(inside)).errors.contains("is inside the data folder"))
+            #expect(try await run(server.command(around)).errors.contains("access to the node's data"))
             try await server.start()
             let saved = try await server.client(
                 ["connections", "set", "a", "--type", "plain", "--secret", "b"],

@@ -73,7 +73,7 @@ import Testing
 
             let second = try await run([Locations.binary, "serve", "--data", data, "--port", "\(server.port)"])
 
-            #expect(second.errors.contains("another process listens there") && !Files.exists(data), "\(second)")
+            #expect(second.errors.contains("another process is already listening") && !Files.exists(data), "\(second)")
         }
     }
 

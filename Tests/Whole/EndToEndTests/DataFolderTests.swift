@@ -138,7 +138,7 @@ struct DataFolderTests {
 
             #expect(second.ending != .exited(0))
             #expect(second.errors.contains(String(server.port)), "\(second)")
-            #expect(second.errors.lowercased().contains("another process listens there already"), "\(second)")
+            #expect(second.errors.lowercased().contains("another process is already listening"), "\(second)")
             #expect(try await server.send(.get("/v2/topology")).status == 200)
         }
     }

@@ -75,7 +75,7 @@ import Testing
 
             // then
             try await cluster.untilLogged(1, "damage was found in this node's files", "state.db")
-            try await cluster.untilLogged(1, "has taken the place of the damaged one")
+            try await cluster.untilLogged(1, "replaced the damaged state from another member")
             try await cluster.untilLogged(4, "installed a snapshot", "group=1")
             let variables = try await eventually("the variable on the new node") {
                 let reply = try await joiner.send(.post("/v2/variables/search?truncateValues=false"))

@@ -15,7 +15,7 @@ enum MemberAddresses {
         do {
             try DataFolder.writeDurably(membership.encoded(), to: fileName, in: folder)
         } catch {
-            logger.warning("the addresses of the other nodes cannot be kept now", metadata: ["error": "\(error)"])
+            logger.warning("cannot save the addresses of the other nodes", metadata: ["error": "\(error)"])
         }
     }
 

@@ -83,7 +83,7 @@ final class PeerDirectories: DirectoryMemory {
             try DataFolder.writeDurably(text, to: PeerDirectories.fileName, in: folder)
             state.isWritten = true
         } catch {
-            logger.warning("the data folders of the other nodes cannot be kept now", metadata: ["error": "\(error)"])
+            logger.warning("cannot save the data folder identities of the other nodes", metadata: ["error": "\(error)"])
         }
     }
 

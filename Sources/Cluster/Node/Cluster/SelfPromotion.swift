@@ -19,7 +19,7 @@ package enum SelfPromotion {
         while (try? await Task.sleep(for: .milliseconds(500))) != nil {
             guard await administration.change(.promote(node: node), timeout: .seconds(10)) == .done else { continue }
             unlink(path)
-            return logger.notice("has caught up and is a voter now")
+            return logger.notice("caught up and promoted to voter")
         }
     }
 }

@@ -180,7 +180,7 @@ final class SnapshotExchange: SnapshotInstalling {
             let made = try makeFiles(group, source, number, as: id, copy)
             guard try keep(made, group, source, number) else { return }
             logger.notice(
-                "made a snapshot for a follower",
+                "created a snapshot for a follower",
                 metadata: [
                     "group": "\(group)", "raft.index": "\(made.manifest.position.appliedIndex)",
                     "bytes": "\(made.manifest.totalBytes)",
@@ -191,7 +191,7 @@ final class SnapshotExchange: SnapshotInstalling {
             let isOfPresentState = state.withLock { $0[group]?.departure.failed(number: number) ?? false }
             try? source.folder.removeOutgoing(number)
             guard isOfPresentState else { return }
-            logger.error("a snapshot cannot be made now", metadata: ["group": "\(group)", "error": "\(error)"])
+            logger.error("cannot create a snapshot now", metadata: ["group": "\(group)", "error": "\(error)"])
             damages.note(error, group: group)
         }
     }

@@ -42,7 +42,7 @@ final class StateRepairer: Sendable {
             do {
                 let fetched = try await fetch(action, of: &replacement, runner)
                 logger.notice(
-                    "fetched another state for a damaged one",
+                    "fetched a replacement for the damaged state",
                     metadata: [
                         "group": "\(runner.group)", "node": "\(fetched.source)",
                         "raft.index": "\(fetched.manifest.position.appliedIndex)",
@@ -54,7 +54,7 @@ final class StateRepairer: Sendable {
             } catch {
                 guard !Task.isCancelled else { return }
                 logger.error(
-                    "a damaged state could not be replaced yet; trying on",
+                    "cannot replace the damaged state yet; retrying",
                     metadata: ["group": "\(runner.group)", "error": "\(error)"]
                 )
                 try? await clock.sleep(until: replacement.failed(now: clock.now))

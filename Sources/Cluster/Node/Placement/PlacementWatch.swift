@@ -127,7 +127,7 @@ actor PlacementWatch {
                     continue
                 }
                 base.logger.notice(
-                    "moves a group",
+                    "moving a group",
                     metadata: ["group": "\(group)", "from": "\(before)", "to": "\(after)"]
                 )
             }

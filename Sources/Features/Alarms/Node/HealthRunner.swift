@@ -54,7 +54,7 @@ final class HealthRunner: Sendable {
             base.logger.notice("reloaded the settings for alarms")
         } catch {
             base.logger.error(
-                "the new settings for alarms cannot be used; the old ones stay",
+                "the new alarm settings are invalid; keeping the old ones",
                 metadata: ["error": "\(error)"]
             )
         }

@@ -74,7 +74,14 @@ struct BackupVerifyCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await report.output.perform {
-            try $0.verified(Restore.verify(folder, scratch: scratch, with: ServerProduct.current.installation(), progress: $0.progress))
+            try $0.verified(
+                Restore.verify(
+                    folder,
+                    scratch: scratch,
+                    with: ServerProduct.current.installation(),
+                    progress: $0.progress
+                )
+            )
         }
     }
 }

@@ -20,7 +20,10 @@ struct ClusterCommand: ParsableCommand {
               thalweg cluster status --server http://10.0.0.1:8080
             """,
         subcommands: [
-            ClusterStatusCommand.self, ClusterMembersCommand.self, ClusterIDCommand.self, ClusterAddCommand.self, ClusterPromoteCommand.self, ClusterRemoveCommand.self, ClusterTransferLeaderCommand.self, ClusterGroupsCommand.self, ClusterPlanCommand.self, ClusterPauseMovesCommand.self, ClusterResumeMovesCommand.self, ClusterCompareCommand.self, ClusterChooseStateCommand.self,
+            ClusterStatusCommand.self, ClusterMembersCommand.self, ClusterIDCommand.self, ClusterAddCommand.self,
+            ClusterPromoteCommand.self, ClusterRemoveCommand.self, ClusterTransferLeaderCommand.self,
+            ClusterGroupsCommand.self, ClusterPlanCommand.self, ClusterPauseMovesCommand.self,
+            ClusterResumeMovesCommand.self, ClusterCompareCommand.self, ClusterChooseStateCommand.self,
             ClusterInitCommand.self, ClusterOpenCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self,
             ClusterLocalCommand.self, ClusterResetStateCommand.self,
         ]
@@ -29,7 +32,7 @@ struct ClusterCommand: ParsableCommand {
 
 /// Runs `body`, whose errors say what is wrong with the arguments and the files they name: exit code 2, and no usage
 /// text behind them, for the command was written as it should be.
-func usage<Result>(_ body: () throws -> Result) throws -> Result {
+package func usage<Result>(_ body: () throws -> Result) throws -> Result {
     do {
         return try body()
     } catch {

@@ -71,7 +71,9 @@ struct LogShowCommand: ParsableCommand {
             isJSON: isJSON
         )
         try ClientCommands.readingFiles(isJSON: isJSON) {
-            try LogListing.show(dataFolder: data, selection, by: ServerProduct.current.installation().catalogue) { try Console.line($0) }
+            try LogListing.show(dataFolder: data, selection, by: ServerProduct.current.installation().catalogue) {
+                try Console.line($0)
+            }
         }
     }
 }

@@ -16,7 +16,8 @@ package struct ServerProduct: Sendable {
         return product
     }
 
-    package static func register(version: String, logger: Logger, installation: @escaping @Sendable () -> Installation) {
+    package static func register(version: String, logger: Logger, installation: @escaping @Sendable () -> Installation)
+    {
         registered.withLock { $0 = ServerProduct(version: version, logger: logger, installation: installation) }
     }
 }

@@ -13,13 +13,13 @@ package struct LoginOptions: ParsableArguments {
     @Flag(help: "Require a login, check permissions and keep an audit log: see docs/security.md.")
     package var auth = false
 
-    @Flag(help: "Keep tenants apart: everybody sees only the tenants that they are members of.")
+    @Flag(help: "Isolate tenants: users see only the tenants that they are members of.")
     package var multiTenancy = false
 
-    @Flag(help: "Refuse all requests while this node is cut off from the majority and could miss a revocation.")
+    @Flag(help: "Reject all requests while this node is partitioned from the majority and could miss a revocation.")
     var authStrict = false
 
-    @Option(help: ArgumentHelp("Requests a second that one user may send to this node.", valueName: "count"))
+    @Option(help: ArgumentHelp("The limit on requests per second from one user to this node.", valueName: "count"))
     var userRateLimit: Int64?
 
     @Option(help: ArgumentHelp("Also accept tokens of this OpenID Connect issuer.", valueName: "url"))
@@ -29,7 +29,7 @@ package struct LoginOptions: ParsableArguments {
     var oidcAudience: String?
 
     @Option(
-        help: ArgumentHelp("The issuer's key set (JWKS). Default: the issuer is asked.", valueName: "url-or-file"),
+        help: ArgumentHelp("The issuer's key set (JWKS). Default: found by OIDC discovery.", valueName: "url-or-file"),
         completion: .file()
     )
     var oidcKeys: String?
@@ -37,7 +37,7 @@ package struct LoginOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The claim that names the user.", valueName: "claim"))
     var oidcUsernameClaim = "sub"
 
-    @Option(help: ArgumentHelp("A token with this claim stands for the client that it names.", valueName: "claim"))
+    @Option(help: ArgumentHelp("The claim that identifies a client rather than a user.", valueName: "claim"))
     var oidcClientIdClaim: String?
 
     @Option(help: ArgumentHelp("The claim that lists the groups.", valueName: "claim"))
@@ -47,22 +47,22 @@ package struct LoginOptions: ParsableArguments {
 
     package func validate() throws {
         guard auth || !multiTenancy && !authStrict && oidcIssuer == nil else {
-            throw ValidationError("Expected --auth beside --multi-tenancy, --auth-strict and --oidc-issuer.")
+            throw ValidationError("--multi-tenancy, --auth-strict and --oidc-issuer require --auth.")
         }
         if let userRateLimit, !auth || userRateLimit < 1 {
-            throw ValidationError("Expected --auth and a count of at least 1 with --user-rate-limit.")
+            throw ValidationError("--user-rate-limit requires --auth, and must be at least 1.")
         }
         guard let oidcIssuer, oidcAudience != nil else {
             guard [oidcIssuer, oidcAudience, oidcKeys, oidcClientIdClaim, oidcGroupsClaim].allSatisfy({ $0 == nil })
             else {
-                throw ValidationError("Expected both --oidc-issuer and --oidc-audience for OpenID Connect.")
+                throw ValidationError("OpenID Connect requires both --oidc-issuer and --oidc-audience.")
             }
             return
         }
         let place = oidcKeys ?? oidcIssuer
         guard IdentityProvider.isSafe(url: place) || oidcKeys != nil && access(place, R_OK) == 0 else {
             throw ValidationError(
-                "Expected an HTTPS address or a readable file for the issuer's keys, but got '\(place)'."
+                "Cannot get the issuer's keys from '\(place)'. Use an HTTPS address or a readable file."
             )
         }
     }
@@ -74,7 +74,7 @@ package struct LoginOptions: ParsableArguments {
         let identities = node.services.required((any IdentityGateway).self)
         guard auth else {
             if identities.lastKnown.isSetUp {
-                logger.warning("this server has accounts, but was started without --auth: everybody may do everything")
+                logger.warning("this server has accounts, but was started without --auth: anyone can do anything")
             }
             return nil
         }
@@ -91,7 +91,7 @@ package struct LoginOptions: ParsableArguments {
             try node.folder.keep(secret: token, as: Self.setupTokenFile)
             command += " --setup-token-file \(path)"
         }
-        logger.notice("this node knows of no administrator; create one", metadata: ["command": "\(command)"])
+        logger.notice("no administrator exists; create one", metadata: ["command": "\(command)"])
         return gate
     }
 

@@ -8,8 +8,7 @@ package struct ObjectOptions: ParsableArguments, Sendable {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "How long the content of a large object stays on the disks after it was deleted, for downloads and backups "
-                + "under way.",
+            "How long a deleted large object stays on disk, for downloads and backups in progress.",
             valueName: "duration"
         )
     )

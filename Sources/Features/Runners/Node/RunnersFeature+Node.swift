@@ -18,7 +18,7 @@ extension RunnersFeature {
 package struct JobLogOptions: ParsableArguments, Sendable {
     static let defaultMegabytes = 4_096
 
-    @Option(help: ArgumentHelp("What this node keeps of the whole logs of jobs, compressed.", valueName: "number"))
+    @Option(help: ArgumentHelp("Disk space for complete job logs on this node, compressed.", valueName: "number"))
     var jobLogMegabytes = Self.defaultMegabytes
 
     package init() {}

@@ -45,7 +45,7 @@ struct FolderWatch {
                 trouble = nil
             } catch  where "\(error)" != trouble {
                 trouble = "\(error)"
-                logger.warning("a drop folder cannot be served", metadata: ["folder": "\(path)", "error": "\(error)"])
+                logger.warning("cannot process a drop folder", metadata: ["folder": "\(path)", "error": "\(error)"])
             } catch {}
         } while (try? await Task.sleep(for: .seconds(1))) != nil
     }

@@ -23,7 +23,7 @@ package struct DropFolderOptions: ParsableArguments, Sendable {
         guard let dropFolder,
             !FileManager.default.fileExists(atPath: dropFolder, isDirectory: &isFolder) || !isFolder.boolValue
         else { return }
-        throw ValidationError("Expected an existing folder for --drop-folder, but '\(dropFolder)' is none.")
+        throw ValidationError("The --drop-folder '\(dropFolder)' is not an existing folder. Create it first.")
     }
 }
 
