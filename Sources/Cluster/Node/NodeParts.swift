@@ -63,14 +63,8 @@ struct NodeParts: Sendable {
         let sources = opened.map { ($0.group, $0.source) }
         let files = GroupFiles(Dictionary(uniqueKeysWithValues: sources), damages: base.damages)
         let right = LeadershipRight(runners: groups.possible, isClockKnown: settings == nil)
-        let (timeWatch, hostWatch) = Self.watches(
-            base.configuration,
-            folder,
-            base.clock,
-            groups.possible,
-            right,
-            logger
-        )
+        let ahead = base.configuration.clockAhead
+        let timeWatch = TimeWatch(clock: base.clock, allowed: ahead, runners: groups.possible, logger: logger)
         let context = NodeContext(
             commands: NodeCommands(groups: groups, node: base.node, clock: base.clock),
             vitals: NodeVitals(certificates: settings?.certificates, clock: base.clock),
@@ -95,7 +89,13 @@ struct NodeParts: Sendable {
         self.ticker = ticker
         self.context = context
         self.services = services
-        self.hostWatch = hostWatch
+        // Only now: on a first start, noting the log replaces the identity file that this watches.
+        hostWatch = HostWatch(
+            place: folder.place,
+            space: SpaceWatch(folder: folder, runners: groups.possible, right: right, logger: logger),
+            time: timeWatch,
+            onLoss: base.configuration.onFailure
+        )
         placement = cluster.map {
             PlacementWatch(base, keeper: ReplicaKeeper(base, starter, files, $0, connections, right))
         }
@@ -206,25 +206,6 @@ struct NodeParts: Sendable {
         runner.readers.withLock { $0 = readers }
         // From now on the group says when there is more.
         history.wake()
-    }
-
-    /// What looks after the folder, its space and the time.
-    private static func watches(
-        _ configuration: NodeConfiguration,
-        _ folder: DataFolder,
-        _ clock: NodeClock,
-        _ runners: [GroupRunner],
-        _ right: LeadershipRight,
-        _ logger: Logger
-    ) -> (TimeWatch, HostWatch) {
-        let time = TimeWatch(clock: clock, allowed: configuration.clockAhead, runners: runners, logger: logger)
-        let host = HostWatch(
-            place: folder.place,
-            space: SpaceWatch(folder: folder, runners: runners, right: right, logger: logger),
-            time: time,
-            onLoss: configuration.onFailure
-        )
-        return (time, host)
     }
 
     /// Notes beside the folder whose it is.
