@@ -40,12 +40,18 @@ def examples(command):
         yield words[: next((i for i, word in enumerate(words) if word in SHELL_OPERATORS), len(words))]
 
 
+def default_subcommand(path):
+    """From the help page, because the dump omits a default that is named after its type."""
+    found = re.search(r"^  (\S+) \(default\)", output(*path, "--help"), re.MULTILINE)
+    return found and found[1]
+
+
 def resolve(words):
     """The command that these arguments run, its path, and the remaining arguments."""
     command, path, words = command_tree(), [], list(words)
     while children(command):
         named = {name: c for c in children(command) for name in [c["commandName"], *c.get("aliases", [])]}
-        name = words.pop(0) if words and words[0] in named else command.get("defaultSubcommand")
+        name = words.pop(0) if words and words[0] in named else default_subcommand(path)
         if name is None:
             raise ValueError(f"no subcommand in {words}")
         command = named[name]
@@ -57,7 +63,10 @@ def check(words):
     """Raises ValueError unless the command exists, and takes these flags and this many arguments."""
     command, _, rest = resolve(words)
     arguments = command.get("arguments", [])
-    flags = {("-" if n["kind"] == "short" else "--") + n["name"]: a for a in arguments for n in a.get("names", [])}
+    # In reverse, so that a command's own --version wins over the built-in one.
+    flags = {
+        ("-" if n["kind"] == "short" else "--") + n["name"]: a for a in reversed(arguments) for n in a.get("names", [])
+    }
     positionals = [a for a in arguments if a["kind"] == "positional"]
     values, given = [], []
     while rest:

@@ -87,7 +87,8 @@ struct ClusterIDCommand: AsyncParsableCommand {
         commandName: "id",
         abstract: "Print the id of the cluster, or of a single server.",
         discussion: """
-            Example:
+            Examples:
+              thalweg cluster id
               thalweg certs create-ca --out ca --cluster-id "$(thalweg cluster id)"
             """
     )
