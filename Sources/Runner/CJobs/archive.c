@@ -13,7 +13,8 @@
     DO(write_add_filter_gzip) DO(write_open_fd) DO(write_header) DO(write_data) DO(write_close) DO(read_new) \
     DO(read_support_format_zip) DO(read_support_format_tar) DO(read_support_filter_gzip) DO(read_open_fd) \
     DO(read_next_header) DO(read_data) DO(entry_new) DO(entry_free) DO(entry_set_pathname) DO(entry_set_size) \
-    DO(entry_set_mode) DO(entry_set_mtime) DO(entry_pathname) DO(entry_filetype) DO(entry_hardlink)
+    DO(entry_set_mode) DO(entry_set_mtime) DO(entry_pathname) DO(entry_filetype) DO(entry_hardlink) \
+    DO(write_set_options)
 
 #define DECLARE(name) static __typeof__(&archive_##name) a_##name;
 FUNCTIONS(DECLARE)
@@ -60,8 +61,10 @@ static struct cjobs_archive *opened(struct archive *archive, bool is_open)
 struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format)
 {
     struct archive *archive = a_write_new();
+    bool is_zip = format == CJOBS_ZIP || format == CJOBS_ZIP32;
     return opened(archive, archive
-        && (format == CJOBS_ZIP ? a_write_set_format_zip : a_write_set_format_pax_restricted)(archive) == ARCHIVE_OK
+        && (is_zip ? a_write_set_format_zip : a_write_set_format_pax_restricted)(archive) == ARCHIVE_OK
+        && (format != CJOBS_ZIP32 || a_write_set_options(archive, "zip:!zip64") == ARCHIVE_OK)
         && (format != CJOBS_TAR_GZIP || a_write_add_filter_gzip(archive) == ARCHIVE_OK)
         && a_write_open_fd(archive, file) == ARCHIVE_OK);
 }
@@ -72,7 +75,8 @@ bool cjobs_archive_begin(struct cjobs_archive *archive, const char *name, int64_
     if (!entry)
         return false;
     a_entry_set_pathname(entry, name);
-    a_entry_set_size(entry, size);
+    if (size >= 0)
+        a_entry_set_size(entry, size);
     a_entry_set_mode(entry, AE_IFREG | 0644);
     a_entry_set_mtime(entry, modified, 0);
     int result = a_write_header(ARCHIVE, entry);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <time.h>
 
 int64_t cjobs_now(void)
@@ -33,6 +34,20 @@ int cjobs_rename_new(int from_folder, const char *from, int to_folder, const cha
         return renameat(from_folder, from, to_folder, to);
     errno = EEXIST;
     return -1;
+}
+
+static const char mark_name[] = "user.thalweg.move";
+
+void cjobs_set_mark(int file, const char *text)
+{
+    fsetxattr(file, mark_name, text, strlen(text), 0);
+}
+
+bool cjobs_has_mark(int file, const char *text)
+{
+    char found[256];
+    ssize_t length = fgetxattr(file, mark_name, found, sizeof found);
+    return length == (ssize_t) strlen(text) && memcmp(found, text, length) == 0;
 }
 
 ptrdiff_t cjobs_find(const void *bytes, size_t count, const void *needle, size_t length)

@@ -50,6 +50,9 @@ package struct JobArguments: Sendable {
         case .text, .expression, .script, .connection: _ = try text(name)
         case .scalar: _ = try scalar(name)
         case .boolean: _ = try flag(name)
+        case .booleanOr(let words):
+            guard self[name]?.boolValue == nil, !words.contains(self[name]?.stringValue ?? "") else { return }
+            throw mismatch(name, expected: "true, false or " + words.joined(separator: " or "))
         case .integer: _ = try integer(name)
         case .duration: _ = try duration(name)
         case .words: _ = try word(name)

@@ -8,6 +8,7 @@ package struct JobArgument: Sendable {
         /// A text, a number or a boolean.
         case scalar
         case boolean
+        case booleanOr([String])
         case integer(ClosedRange<Int>)
         /// A text like `PT10M` or `10m`, or milliseconds.
         case duration

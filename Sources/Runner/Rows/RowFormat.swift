@@ -1,36 +1,16 @@
 import JSON
-import JobKit
-import JobSchema
+package import JobKit
+package import JobSchema
 
-/// Takes text in UTF-8 piece by piece, and gives the rows that have become whole.
-protocol RowReader {
-    mutating func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue]
-}
-
-/// What readers share.
-enum RowText {
-    static let rowBytes = 1 << 20
-    static let tooLarge = JobFailure.tooLarge("Expected rows of at most 1 MiB, but got a larger one")
-
-    static func json(_ bytes: ArraySlice<UInt8>) throws -> JSONValue {
-        do {
-            return try JSONParser.parse(bytes)
-        } catch {
-            throw JobFailure.badContent("Expected JSON: \(error)")
-        }
-    }
-
-    static func row(_ names: [String], _ values: [String]) -> JSONValue {
-        var row = JSONObject()
-        for (name, value) in zip(names, values) { row.set(name, .string(value)) }
-        return .object(row)
-    }
-}
-
-/// How rows stand in a text, as `from` or `to` says.
-struct RowFormat {
+/// How rows are stored, as `from`, `to` or a loop says.
+package struct RowFormat {
     enum Kind: String {
-        case csv, json, jsonl, xml, fixed
+        case csv, xlsx, json, jsonl, xml, fixed
+
+        init?(path: String) {
+            let suffix = path.split(separator: ".").last?.lowercased() ?? ""
+            self.init(rawValue: ["tsv": "csv", "xlsm": "xlsx", "ndjson": "jsonl"][suffix] ?? suffix)
+        }
     }
 
     struct Column {
@@ -39,81 +19,125 @@ struct RowFormat {
         var isRight = false
     }
 
-    static let readingArguments = [
-        JobArgument("format", .text, "`csv`, `json`, `jsonl`, `xml` or `fixed`. Unless given, the file's extension."),
-        JobArgument("encoding", .text, "A name that `iconv -l` lists, instead of UTF-8."),
-        JobArgument("delimiter", .text, "For `csv`: one ASCII character.", default: .string(",")),
-        JobArgument("header", .boolean, "For `csv`: whether the first row has the names.", default: .bool(true)),
-        JobArgument("columns", .list(.any), "For `csv`: names. For `fixed`: objects `{name, width, align}`."),
+    private static let commonArguments = [
+        JobArgument(
+            "format",
+            .text,
+            "`csv`, `xlsx`, `json`, `jsonl`, `xml` or `fixed`. Unless given, the file's extension."
+        ),
+        JobArgument(
+            "encoding",
+            .text,
+            "A name that `iconv -l` lists. Unless given, it is detected, and UTF-8 is written."
+        ),
+        JobArgument(
+            "delimiter",
+            .text,
+            "For `csv`: one ASCII character. Unless given, it is detected, and a comma is written."
+        ),
+        JobArgument("header", .boolean, "For `csv` and `xlsx`: whether a row has the names.", default: .bool(true)),
+        JobArgument(
+            "columns",
+            .list(.any),
+            "For `csv` and `xlsx`: the names, in order. For `fixed`: objects `{name, width, align}`."
+        ),
         JobArgument("element", .text, "For `xml`: the name of a row.", default: .string("row")),
+        JobArgument("sheet", .scalar, "For `xlsx`: the sheet's name. To read, also its number; by default the first."),
     ]
-    static let arguments =
-        readingArguments + [
-            JobArgument("lineEnd", .words(["\n", "\r\n"]), "The line ending to write.", default: .string("\n"))
-                .checkedOnlyAtRunTime,
-            JobArgument("root", .text, "For writing `xml`: the name of the root.", default: .string("rows")),
+
+    package static let readingArguments =
+        commonArguments + [
+            JobArgument("skipRows", .integer(0...10_000), "For `csv` and `xlsx`: how many rows to ignore at the top."),
+            JobArgument("trim", .boolean, "Removes blanks around text values.", default: .bool(false)),
         ]
+
+    /// Sources accept these too, without effect.
+    package static let layoutArguments = [
+        JobArgument("lineEnd", .words(["\n", "\r\n"]), "The line ending to write.", default: .string("\n"))
+            .checkedOnlyAtRunTime,
+        JobArgument("root", .text, "For writing `xml`: the name of the root.", default: .string("rows")),
+    ]
+
+    package static let writingArguments =
+        commonArguments + layoutArguments + [
+            JobArgument("decimal", .words([".", ","]), "For `csv`: the decimal separator.", default: .string(".")),
+            JobArgument(
+                "escapeFormulas",
+                .boolean,
+                "For `csv`: puts `'` before text that a spreadsheet would compute. Turn it off for programs.",
+                default: .bool(true)
+            ),
+            JobArgument(
+                "byteOrderMark",
+                .boolean,
+                "Begins UTF-8 with the mark by which Excel recognises it.",
+                default: .bool(false)
+            ),
+        ]
+
     private static let columnMembers = [
         JobArgument("name", .text, "The field.").required,
         JobArgument("width", .integer(1...10_000), "In characters.").required,
         JobArgument("align", .words(["left", "right"]), "The side of the value.", default: .string("left")),
     ]
 
-    let kind: Kind
-    let delimiter: UInt8
-    let hasHeader: Bool
+    var kind: Kind
+    var encoding: String?
+    var delimiter: UInt8?
+    var hasHeader = true
     /// Nil leaves them to the header, or to the first row.
-    let columns: [Column]?
-    let lineEnd: [UInt8]
-    let element: String
-    let root: String
+    var columns: [Column]?
+    var element = "row"
+    var sheet: JSONValue?
+    var skippedRows: Int?
+    var trims = false
+    var lineEnd = "\n"
+    var root = "rows"
+    var hasDecimalComma = false
+    var escapesFormulas = true
+    var hasByteOrderMark = false
 
-    /// - Parameter path: the argument that names the file.
-    init(_ with: JobArguments, path: String = "file") throws {
-        let name = try with.text("format") ?? with.text(path)?.split(separator: ".").last?.lowercased()
-        guard let kind = name.flatMap(Kind.init) else {
-            throw with.mismatch("format", expected: "csv, json, jsonl, xml or fixed")
-        }
-        let delimiter = Array(try (with.text("delimiter") ?? ",").utf8)
-        guard delimiter.count == 1, !"\"\r\n".utf8.contains(delimiter[0]) else {
-            throw with.mismatch("delimiter", expected: "one ASCII character")
-        }
-        (self.kind, self.delimiter, hasHeader) = (kind, delimiter[0], try with.flag("header"))
-        lineEnd = Array(try (with.text("lineEnd") ?? "\n").utf8)
-        (element, root) = (try with.text("element") ?? "row", try with.text("root") ?? "rows")
-        guard kind == .fixed else {
-            columns = try with.texts("columns")?.map { Column(name: $0) }
-            return
-        }
-        guard let list = try with.list("columns") else { throw with.mismatch("columns", expected: "a list") }
-        columns = try list.map { value in
-            let column = try JobArguments(value, declared: Self.columnMembers, path: "columns")
-            guard let width = try column.integer("width") else {
-                throw column.mismatch("width", expected: "a whole number")
+    init(_ kind: Kind) { self.kind = kind }
+
+    /// - Parameter path: of the file, if there is one.
+    package init(_ with: JobArguments, path: String?) throws {
+        let named = try with.text("format")
+        guard let kind = named == nil ? path.flatMap(Kind.init(path:)) : named.flatMap(Kind.init(rawValue:)) else {
+            if let name = (named ?? path)?.split(separator: ".").last?.lowercased(),
+                ["xls", "ods", "xlsb"].contains(name)
+            {
+                throw Self.unsupportedWorkbook(".\(name) files are not supported")
             }
-            let isRight = try column.word("align") == "right"
-            return Column(name: try column.required("name"), width: width, isRight: isRight)
+            throw with.mismatch("format", expected: "csv, xlsx, json, jsonl, xml or fixed")
+        }
+        self.kind = kind
+        if let text = try with.text("delimiter")?.utf8 {
+            guard text.count == 1, !"\"\r\n".utf8.contains(where: text.contains) else {
+                throw with.mismatch("delimiter", expected: "one ASCII character")
+            }
+            delimiter = text.first
+        }
+        (encoding, hasHeader, sheet) = (try with.text("encoding"), try with.flag("header"), with["sheet"])
+        (element, root) = (try with.text("element") ?? element, try with.text("root") ?? root)
+        (skippedRows, trims) = (try with.integer("skipRows"), try with.flag("trim"))
+        (lineEnd, hasDecimalComma) = (try with.text("lineEnd") ?? lineEnd, try with.text("decimal") == ",")
+        (escapesFormulas, hasByteOrderMark) = (try with.flag("escapeFormulas"), try with.flag("byteOrderMark"))
+        columns = kind == .fixed ? try Self.fixedColumns(with) : try with.texts("columns")?.map { Column(name: $0) }
+    }
+
+    private static func fixedColumns(_ with: JobArguments) throws -> [Column] {
+        guard let list = try with.list("columns") else { throw with.mismatch("columns", expected: "a list") }
+        return try list.map { value in
+            let column = try JobArguments(value, declared: columnMembers, path: "columns")
+            return Column(
+                name: try column.required("name"),
+                width: try column.requiredInteger("width"),
+                isRight: try column.word("align") == "right"
+            )
         }
     }
 
-    func makeReader() throws -> any RowReader {
-        switch kind {
-        case .csv: CSVReader(self)
-        case .json: JSONListReader()
-        case .jsonl: LineReader { try RowText.json($0) }
-        case .xml: try XMLRowReader(element: element)
-        case .fixed: LineReader { fixedRow(String(decoding: $0, as: UTF8.self)) }
-        }
-    }
-
-    private func fixedRow(_ line: String) -> JSONValue {
-        var rest = line.unicodeScalars[...]
-        let values = (columns ?? []).map { column in
-            var field = rest.prefix(column.width).drop { $0 == " " }
-            while field.last == " " { field.removeLast() }
-            rest = rest.dropFirst(column.width)
-            return String(field)
-        }
-        return RowText.row((columns ?? []).map(\.name), values)
+    static func unsupportedWorkbook(_ reason: String) -> JobFailure {
+        .invalid("\(reason). Save it as an Excel workbook (.xlsx) without a password, or as CSV")
     }
 }

@@ -110,6 +110,7 @@ import Testing
         case .text, .script: "string"
         case .scalar: "string or number"
         case .boolean: "boolean"
+        case .booleanOr(let words): "boolean or " + list(words, ", ")
         case .integer(let range):
             range.upperBound >= 1 << 30
                 ? "integer from \(range.lowerBound)" : "\(range.lowerBound) to \(range.upperBound)"

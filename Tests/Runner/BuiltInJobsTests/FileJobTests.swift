@@ -26,6 +26,42 @@ import Testing
         }
     }
 
+    @Test func `keep-both numbers the new file, and a retry finds its own`() async throws {
+        try await Workbench.with { bench async throws in
+            for name in ["a.tar.gz", "a-2.tar.gz", "b.csv", ".c"] { try bench.write(name, "old") }
+            try bench.write("new", "new")
+            let both = #""overwrite":"keep-both""#
+            let steps = [
+                ("file", #"{"action":"move","path":"new","to":"a.tar.gz",\#(both)}"#, "a-3.tar.gz"),
+                ("file", #"{"action":"write","path":".c","content":"new",\#(both)}"#, ".c-2"),
+                ("transform", #"{"from":{"rows":[{"a":1}]},"to":{"file":"b.csv",\#(both)}}"#, "b-2.csv"),
+            ]
+
+            for (kind, with, name) in steps {
+                for number in 1...2 {
+                    let result = try await bench.run(kind, with, Workbench.attempt(number))
+                    #expect(result.text("path") == "\(bench.folder)/\(name)")
+                }
+            }
+
+            #expect(bench.names.count == 7 && bench.names.count { bench.text($0) == "old" } == 4)
+        }
+    }
+
+    @Test func `names in a zip archive from Windows are in code page 437`() async throws {
+        try await Workbench.with { bench async throws in
+            try bench.write("postXGebXhren", "twelve")
+            try await bench.run("file", #"{"action":"archive","path":"postXGebXhren","to":"a.zip"}"#)
+            let zip = try Files.read("\(bench.folder)/a.zip")
+            let renamed = zip.replacing(Array("XGebX".utf8), with: Array("\\Geb".utf8) + [0x81])
+            try Files.write(renamed, to: "\(bench.folder)/a.zip")
+
+            try await bench.run("file", #"{"action":"extract","path":"a.zip","to":"out"}"#)
+
+            #expect(bench.text("out/post/Gebühren") == "twelve")
+        }
+    }
+
     @Test func `a draft that goes late leaves the next one of its attempt alone`() async throws {
         try await Workbench.with { bench async throws in
             let (folders, attempt) = (AllowedFolders([bench.folder]), try Workbench.attempt())
@@ -45,7 +81,9 @@ import Testing
             try await bench.run("file", #"{"action":"write","path":"a","content":"Müller","encoding":"ISO-8859-1"}"#)
 
             #expect(Files.contents("\(bench.folder)/a") == [0x4D, 0xFC, 0x6C, 0x6C, 0x65, 0x72])
-            #expect(try await bench.failure("file", #"{"action":"read","path":"a"}"#).code == "BAD_CONTENT")
+            #expect(try await bench.run("file", #"{"action":"read","path":"a"}"#).text("content") == "Müller")
+            let named = #"{"action":"read","path":"a","encoding":"UTF-8"}"#
+            #expect(try await bench.failure("file", named).code == "BAD_CONTENT")
             let euro = #"{"action":"write","path":"b","content":"€","encoding":"ISO-8859-1"}"#
             #expect(try await bench.failure("file", euro).code == "BAD_CONTENT")
             let unknown = #"{"action":"read","path":"a","encoding":"MORSE"}"#
@@ -86,6 +124,9 @@ import Testing
                 #"{"action":"write","path":"target","content":"same","overwrite":false}"#,
                 Workbench.attempt(2)
             )
+            #expect(try await bench.failure("file", move, Workbench.attempt(2)).code == "NOT_FOUND")
+            try bench.write("gone", "same")
+            try await bench.run("file", move)
             try await bench.run("file", move, Workbench.attempt(2))
 
             #expect(try await bench.failure("file", move).code == "NOT_FOUND")

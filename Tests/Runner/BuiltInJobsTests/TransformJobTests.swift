@@ -4,15 +4,12 @@ import Testing
 
 @testable import BuiltInJobs
 @testable import JobKit
+@testable import Rows
 
 @Suite(.timeLimit(.minutes(2))) struct TransformJobTests {
     private static func rows(_ text: String, _ format: String, pieces size: Int) throws -> String {
-        var reader = try RowFormat(JobArguments(JSONParser.parse(format), declared: RowFormat.arguments)).makeReader()
-        let bytes = Array(text.utf8)
-        let pieces = stride(from: 0, to: bytes.count, by: size).map { Array(bytes[$0...].prefix(size)) }
-        return JSONValue.array(
-            try pieces.flatMap { try reader.read($0, isLast: false) } + reader.read([], isLast: true)
-        ).compact
+        let with = try JobArguments(JSONParser.parse(format), declared: RowFormat.readingArguments)
+        return JSONValue.array(try RowSource.all(text, RowFormat(with, path: nil), pieces: size)).compact
     }
 
     @Test func `the example of the reference gives what it says`() async throws {
@@ -27,7 +24,7 @@ import Testing
                 """
 
             let failure = try await bench.failure("transform", with + "}")
-            #expect(failure.description == "BAD_ROW: row 3: 'net' does not pass 'net > 0'")
+            #expect(failure.description == "BAD_ROW: row 3: 'net' does not pass 'net > 0' (line 4)")
             #expect(Files.names(in: "\(bench.folder)/out") == [])
             #expect(try await bench.failure("transform", with + #","onError":"skip","maxErrors":1}"#).code == "BAD_ROW")
             let result = try await bench.run("transform", with + #","onError":"skip"}"#)
@@ -77,9 +74,9 @@ import Testing
 
     @Test(arguments: [("", "csv"), ("[\"", "json"), ("", "jsonl"), ("<row>", "xml"), ("<a b='", "xml")])
     func `a row without end is refused`(start: String, format: String) {
-        let text = start + String(repeating: "x", count: RowText.rowBytes + 2 * FileSource.pieceBytes)
+        let text = start + String(repeating: "x", count: RowLimits.rowBytes + 2 * FileSource.pieceBytes)
 
-        #expect(throws: RowText.tooLarge) {
+        #expect(throws: RowLimits.tooLarge) {
             try Self.rows(text, #"{"format":"\#(format)"}"#, pieces: FileSource.pieceBytes)
         }
     }

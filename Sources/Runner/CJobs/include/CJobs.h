@@ -16,6 +16,10 @@ void cjobs_protect(void);
 /* Like renameat, but fails with EEXIST if the target is there. */
 int cjobs_rename_new(int from_folder, const char *from, int to_folder, const char *to);
 
+/* Sets and compares the extended attribute user.thalweg.move of a file. */
+void cjobs_set_mark(int file, const char *text);
+bool cjobs_has_mark(int file, const char *text);
+
 /* Where the needle first stands in the bytes, or -1. */
 ptrdiff_t cjobs_find(const void *bytes, size_t count, const void *needle, size_t length);
 
@@ -74,7 +78,7 @@ int cjobs_start(const struct cjobs_program *program, struct cjobs_keeper *keeper
 
 struct cjobs_archive;
 
-enum cjobs_format { CJOBS_ZIP, CJOBS_TAR, CJOBS_TAR_GZIP };
+enum cjobs_format { CJOBS_ZIP, CJOBS_TAR, CJOBS_TAR_GZIP, CJOBS_ZIP32 };
 enum cjobs_entry { CJOBS_FAILED, CJOBS_END, CJOBS_FILE, CJOBS_FOLDER, CJOBS_OTHER };
 
 /* Whether libarchive is there. Nothing below may be called before it has said so. */
@@ -82,6 +86,7 @@ bool cjobs_archive_load(void);
 const char *cjobs_archive_error(struct cjobs_archive *archive, int *number);
 
 struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format);
+/* A negative size is unknown. */
 bool cjobs_archive_begin(struct cjobs_archive *archive, const char *name, int64_t size, int64_t modified);
 bool cjobs_archive_write(struct cjobs_archive *archive, const void *bytes, size_t count);
 bool cjobs_archive_finish(struct cjobs_archive *archive);

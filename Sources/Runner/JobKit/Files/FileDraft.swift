@@ -1,4 +1,3 @@
-import CJobs
 import Glibc
 
 /// A file under a hidden name beside its target. It takes the target's place whole, or goes with its object.
@@ -11,9 +10,10 @@ package final class FileDraft: Sendable {
     private let place: FilePlace
     private let attempt: Attempt
 
-    package init(for target: FilePlace, _ attempt: Attempt) throws {
+    /// - Parameter role: distinguishes drafts that an attempt has open at the same time.
+    package init(for target: FilePlace, _ attempt: Attempt, role: String = "part") throws {
         try attempt.check()
-        func name(_ number: Int) -> String { ".thalweg-\(attempt.jobKey)-\(number).part" }
+        func name(_ number: Int) -> String { ".thalweg-\(attempt.jobKey)-\(number).\(role)" }
         // This also fences an earlier attempt that was only frozen: it has nothing left to rename.
         for number in max(0, attempt.number - Self.sweptAttempts)...max(0, attempt.number) {
             unlinkat(target.folder.number, name(number), 0)
@@ -42,37 +42,17 @@ package final class FileDraft: Sendable {
 
     /// - Returns: the size of the file.
     @discardableResult
-    package func commit(overwrites: Bool) throws -> Int {
-        // What replaces a private file stays private.
+    package func commit(overwrites: Bool) throws -> Int { try commit(overwrites ? .replace : .refuse).size }
+
+    /// - Returns: where the file is now, and its size.
+    package func commit(_ overwrite: Overwrite) throws -> (place: FilePlace, size: Int) {
+        // What replaces a private file, or is kept beside one, stays private.
         if let old = target.facts, old.kind == S_IFREG { fchmod(file.number, old.st_mode & 0o777) }
         guard fsync(file.number) == 0 else { throw JobFailure.file("write", target.path) }
         let size = place.facts?.st_size ?? 0
-        guard try place.rename(to: target, overwrites: overwrites, attempt) else {
+        guard let final = try place.rename(to: target, overwrite, attempt) else {
             throw JobFailure.file("write", target.path, EXDEV)
         }
-        return size
-    }
-}
-
-extension FilePlace {
-    /// Durably. A target with the same content is no obstacle: an earlier attempt may have written it.
-    ///
-    /// - Returns: false if the target is on another file system.
-    package func rename(to target: FilePlace, overwrites: Bool, _ attempt: Attempt) throws -> Bool {
-        try attempt.check()
-        let rename = overwrites ? renameat : cjobs_rename_new
-        if rename(folder.number, name, target.folder.number, target.name) != 0 {
-            if errno == EXDEV { return false }
-            guard errno == EEXIST else { throw JobFailure.file("write", target.path) }
-            guard try FileSource(self).hash("sha256", attempt) == FileSource(target).hash("sha256", attempt) else {
-                throw JobFailure("EXISTS", "\(quoted(target.path)) exists, and 'overwrite' is false", isFinal: true)
-            }
-            unlinkat(folder.number, name, 0)
-        }
-        for folder in folder === target.folder ? [folder] : [target.folder, folder] {
-            // Some network file systems cannot sync a folder.
-            guard fsync(folder.number) == 0 || errno == EINVAL else { throw JobFailure.file("write", target.path) }
-        }
-        return true
+        return (final, size)
     }
 }

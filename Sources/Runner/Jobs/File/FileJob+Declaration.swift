@@ -2,6 +2,7 @@ import JSON
 import JobKit
 import JobSchema
 import ProcessKit
+import Rows
 
 extension FileJob: BuiltInJob {
     static let declaration = JobDeclaration(
@@ -19,7 +20,7 @@ extension FileJob: BuiltInJob {
             JobArgument(
                 "to",
                 .text,
-                "The target. The name of an archive ends in `.zip`, `.tar`, `.tar.gz` or `.tgz`; `extract` takes a folder."
+                "The target. An archive's name ends in `.zip`, `.tar`, `.tar.gz` or `.tgz`; `extract` takes a folder."
             ).only(for: "copy", "move", "archive", "extract"),
             JobArgument("content", .any, "A string as is, anything else as JSON.").only(for: "write"),
             JobArgument(
@@ -30,11 +31,15 @@ extension FileJob: BuiltInJob {
             ).only(for: "read").checkedOnlyAtRunTime,
             JobArgument("format", .words(["text", "base64"]), "How `content` is encoded.", default: .string("text"))
                 .only(for: "write").checkedOnlyAtRunTime,
-            JobArgument("encoding", .text, "A name that `iconv -l` lists, instead of UTF-8.").only(
+            JobArgument(
+                "encoding",
+                .text,
+                "A name that `iconv -l` lists. Unless given, it is detected, and UTF-8 is written."
+            ).only(
                 for: "read",
                 "write"
             ),
-            JobArgument("overwrite", .boolean, "Whether to replace an existing target.", default: .bool(true)).only(
+            Overwrite.argument.only(
                 for: "write",
                 "copy",
                 "move",
@@ -56,7 +61,7 @@ extension FileJob: BuiltInJob {
             JobArgument("maxMegabytes", .integer(1...1 << 30), "The limit on the extracted size.", default: .int(1_024))
                 .only(for: "extract"),
             JobArgument("page", .object(pageMembers), "The page to read.").only(for: "rows", "files"),
-        ] + (RowFormat.readingArguments + [RowRules.schemaArgument]).map { $0.only(for: "rows") }
+        ] + (RowFormat.readingArguments + [RowSchema.argument]).map { $0.only(for: "rows") }
     )
 
     private static let pageMembers = [

@@ -4,6 +4,7 @@ import Glibc
 import Hashing
 import JSON
 import JobKit
+import Rows
 
 /// The actions `rows` and `files`, which loops are made of (decision 166). Without `page` they find the pages; with one
 /// of these they give its items.
@@ -20,32 +21,36 @@ extension FileJob {
         let (file, rules) = (try FileSource(place("path")), try RowRules(with, zones: zones))
         let options = with.members.filter { $0.key != "page" }.flatMap { [JSONValue.string($0.key), $0.value] }
         let subject = file.stamp + String(decoding: JSONValue.array(options).serialized(), as: UTF8.self)
-        func next(_ rows: OpenRows) throws -> JSONValue? {
-            guard let row = try rows.next(in: file, attempt) else { return nil }
+        let (format, row) = (try RowFormat(with, path: file.path), Row())
+        func next(_ rows: RowSource) throws -> JSONValue? {
+            guard try rows.read(into: row) else { return nil }
             do {
-                return try rules.apply(to: row, index: rows.position) { _ in }
+                return try rules.apply(to: row, index: rows.position) { _ in }?.json
             } catch {
-                throw JobFailure(
-                    "BAD_ROW",
-                    "row \(rows.position) of \(quoted(file.path)): \(error.text)",
-                    isFinal: true
-                )
+                throw JobFailure(error.code, "\(rows.describe(error, of: row)) in \(quoted(file.path))", isFinal: true)
             }
         }
         guard let page = try with.object("page") else {
-            let rows = try OpenRows(with, subject: subject)
-            return try pages(stamp: file.stamp) { try next(rows) }
+            let rows = try RowSource(file, format, rules.schema, attempt)
+            for name in rows.missingColumns(of: rules.schema) {
+                attempt.note("There is no column for \(quoted(name)).")
+            }
+            return try pages(stamp: file.stamp) {
+                if rows.position % 8_192 == 8_191 { attempt.progress(rows.progress) }
+                return try next(rows)
+            }
         }
         guard try page.text("stamp") == file.stamp else {
             let text = "\(quoted(file.path)) has changed since the loop began; cancel this run and start a new one"
             throw JobFailure("CHANGED", text, isFinal: true)
         }
         let before = try page.integer("before") ?? 0
-        let rows = try bookmarks.take(subject, before: before) ?? OpenRows(with, subject: subject)
-        while rows.position < before, try rows.next(in: file, attempt) != nil {}
+        let rows = try bookmarks.take(subject, before: before) ?? RowSource(file, format, rules.schema, attempt)
+        rows.resume(file, attempt)
+        while rows.position < before, try rows.read(into: row) {}
         let items = try (0..<(page.integer("count") ?? 1)).compactMap { _ in try next(rows) }
         try file.checkUnchanged()
-        bookmarks.keep(rows)
+        bookmarks.keep(rows, subject: subject)
         return JSONValue(members: ["items": .array(items)])
     }
 

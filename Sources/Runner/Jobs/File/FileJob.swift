@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import JSON
 import JobKit
+import Rows
 
 /// `thalweg:file`.
 struct FileJob {
@@ -11,11 +12,11 @@ struct FileJob {
     let with: JobArguments
     let folders: AllowedFolders
     let attempt: Attempt
-    let overwrites: Bool
+    let overwrite: Overwrite
     private let action: String
 
     init(_ with: JobArguments, _ folders: AllowedFolders, _ attempt: Attempt) throws {
-        (action, overwrites) = (try with.word("action"), try with.flag("overwrite"))
+        (action, overwrite) = (try with.word("action"), try Overwrite(with))
         (self.with, self.folders, self.attempt) = (with, folders, attempt)
     }
 
@@ -51,6 +52,11 @@ struct FileJob {
         return .object(object)
     }
 
+    func commit(_ draft: FileDraft, _ more: KeyValuePairs<String, JSONValue> = [:]) throws -> JSONValue {
+        let (place, size) = try draft.commit(overwrite)
+        return Self.result(place.path, bytes: size, more)
+    }
+
     private func read() throws -> JSONValue {
         let format = try with.word("format")
         let file = try FileSource(place("path"))
@@ -58,16 +64,18 @@ struct FileJob {
             throw JobFailure.tooLarge("\(quoted(file.path)) is larger than 2 MiB; use the job 'transform' for it")
         }
         var bytes: [UInt8] = []
-        try file.forEachPiece(attempt) { bytes += $0 }
-        if format != "base64" {
-            bytes = try TextConverter(with.text("encoding"), isReading: true).convert(bytes, isLast: true)
+        if format == "base64" {
+            try file.forEachPiece(attempt) { bytes += $0 }
+        } else {
+            let input = try TextInput(file, encoding: with.text("encoding"), attempt)
+            while let piece = try input.next() { bytes += piece }
         }
         let content: JSONValue =
             switch format {
             case "text": .decoded(bytes)
             case "lines": .lines(bytes)
             case "base64": .string(Data(bytes).base64EncodedString())
-            default: try RowText.json(bytes[...])
+            default: try JobContent.json(bytes[...])
             }
         return Self.result(file.path, bytes: file.size, ["content": content])
     }
@@ -83,32 +91,48 @@ struct FileJob {
         }
         let draft = try FileDraft(for: place("path", isTarget: true), attempt)
         try draft.write(bytes)
-        return Self.result(draft.target.path, bytes: try draft.commit(overwrites: overwrites))
+        return try commit(draft)
     }
 
-    private func copy(_ source: FileSource, to target: FilePlace) throws -> JSONValue {
+    private func copy(_ source: FileSource, to target: FilePlace, isMove: Bool = false) throws -> JSONValue {
         let draft = try FileDraft(for: target, attempt)
+        if isMove { draft.file.markAsMoved(by: attempt) }
         fchmod(draft.file.number, source.facts.st_mode & 0o777)
         try source.forEachPiece(attempt) { try draft.write($0) }
-        return Self.result(target.path, bytes: try draft.commit(overwrites: overwrites))
+        return try commit(draft)
     }
 
     private func move() throws -> JSONValue {
         let (from, target) = (try place("path"), try place("to", isTarget: true))
-        if attempt.number > 1, from.facts == nil, let moved = target.facts {
-            attempt.note("\(quoted(from.path)) is gone and the target is there: an earlier attempt has moved it.")
-            return Self.result(target.path, bytes: moved.st_size)
-        }
+        if attempt.number > 1, from.facts == nil, target.facts != nil { return try earlierMove(from, to: target) }
         let source = try FileSource(from)
         if let other = target.facts, (other.st_dev, other.st_ino) == (source.facts.st_dev, source.facts.st_ino) {
-            throw JobFailure.invalid("Expected two different files for 'with.path' and 'with.to'")
+            throw JobFailure.invalid("'with.path' and 'with.to' are the same file")
         }
-        if try from.rename(to: target, overwrites: overwrites, attempt) {
-            return Self.result(target.path, bytes: source.size)
+        source.file.markAsMoved(by: attempt)
+        if let moved = try from.rename(to: target, overwrite, attempt) {
+            // If the target had the same content already, the marked file is gone.
+            (try? FileSource(moved))?.file.markAsMoved(by: attempt)
+            return Self.result(moved.path, bytes: source.size)
         }
-        let result = try copy(source, to: target)
+        let result = try copy(source, to: target, isMove: true)
         try remove(from)
         return result
+    }
+
+    /// A missing source counts as moved only if a target has this job's mark.
+    private func earlierMove(_ from: FilePlace, to target: FilePlace) throws -> JSONValue {
+        for candidate in target.candidates(overwrite) {
+            guard candidate.facts != nil else { break }
+            guard let moved = try? FileSource(candidate), moved.file.wasMoved(by: attempt) else { continue }
+            attempt.note("An earlier attempt has moved \(quoted(from.path)).")
+            return Self.result(moved.path, bytes: moved.size)
+        }
+        throw JobFailure(
+            "NOT_FOUND",
+            "cannot read \(quoted(from.path)): there is no such file. "
+                + "\(quoted(target.path)) exists, but nothing shows that this job has moved it there"
+        )
     }
 
     private func delete() throws -> JSONValue {

@@ -2,6 +2,7 @@ import JSON
 import JobKit
 import JobSchema
 import ProcessKit
+import Rows
 
 extension TransformJob: BuiltInJob {
     static let declaration = JobDeclaration(
@@ -9,7 +10,7 @@ extension TransformJob: BuiltInJob {
         "Converts, checks, filters and maps rows.",
         arguments: [
             JobArgument("from", .object(sourceMembers), "Where the rows come from.").oneOf("work"),
-            RowRules.schemaArgument,
+            RowSchema.argument,
             JobArgument("where", .expression, "Only rows that meet this condition are kept."),
             JobArgument("map", .expression, "The row to write."),
             JobArgument("variables", .map(.any), "Additional variables for the expressions."),
@@ -19,6 +20,11 @@ extension TransformJob: BuiltInJob {
                 .words(["fail", "skip"]),
                 "With `skip`, a bad row is logged and left out.",
                 default: .string("fail")
+            ),
+            JobArgument(
+                "rejects",
+                .text,
+                "With `skip`: a file for the bad rows and their reasons, in the format of the source."
             ),
             JobArgument("maxErrors", .integer(0...Int.max), "With `skip`: more bad rows than this fail the job."),
             JobArgument(
@@ -34,13 +40,13 @@ extension TransformJob: BuiltInJob {
             JobArgument("file", .text, "The path of a file.").oneOf("source"),
             JobArgument("text", .text, "The content itself.").oneOf("source"),
             JobArgument("rows", .list(.any), "The rows themselves.").oneOf("source"),
-        ] + RowFormat.arguments
+        ] + RowFormat.readingArguments + RowFormat.layoutArguments
 
     private static let targetMembers =
         [
             JobArgument("file", .text, "The path of a file. Without it, the result has a string."),
-            JobArgument("overwrite", .boolean, "Whether to replace an existing file.", default: .bool(true)),
-        ] + RowFormat.arguments
+            Overwrite.argument,
+        ] + RowFormat.writingArguments
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         try await onOwnThread { try TransformJob(with, context.folders, context.zones, context.attempt).run() }

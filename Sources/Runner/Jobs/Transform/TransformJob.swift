@@ -1,11 +1,14 @@
 import FEEL
 import JSON
 import JobKit
+import Rows
 
 /// `thalweg:transform`.
 struct TransformJob {
-    /// How many bad rows, and how many warnings, the log is told of.
+    /// How many bad rows, and how many warnings, are logged.
     private static let notedLimit = 100
+    /// In rows. Reading the clock for each row would be a noticeable part of its cost.
+    private static let intervals = (check: 32, progress: 8_192)
 
     private let with: JobArguments
     private let rules: RowRules
@@ -14,106 +17,83 @@ struct TransformJob {
 
     init(_ with: JobArguments, _ folders: AllowedFolders, _ zones: any TimeZoneRules, _ attempt: Attempt) throws {
         if with["expression"] != nil { try with.allowOnly(["expression", "variables"]) }
-        self.with = with
         rules = try RowRules(with, zones: zones)
-        (self.folders, self.attempt) = (folders, attempt)
+        (self.with, self.folders, self.attempt) = (with, folders, attempt)
     }
 
     func run() throws -> JSONValue {
-        guard with["expression"] == nil else {
-            do {
-                return try rules.apply(to: .null, index: 1) { attempt.note($0) } ?? .null
-            } catch {
-                throw JobFailure("BAD_ROW", error.text, isFinal: true)
-            }
-        }
+        guard with["expression"] == nil else { return try evaluate() }
         let skips = try with.word("onError") == "skip"
+        guard skips || with["rejects"] == nil else { throw JobFailure.invalid("'with.rejects' needs onError: skip") }
         let errorLimit = skips ? try with.integer("maxErrors") ?? .max : 0
-        var target = try RowTarget(with, folders, attempt)
-        var (read, written, skipped, warnings) = (0, 0, 0, 0)
-        try forEachRow { input in
-            try attempt.check()
-            read += 1
+        let (to, source) = (try with.object("to"), try openSource())
+        let (target, overwrite) = (try openTarget(to), try to.map(Overwrite.init) ?? .replace)
+        let rejects = try openRejects(for: source, beside: to)
+        for name in source.missingColumns(of: rules.schema) { attempt.note("There is no column for \(quoted(name)).") }
+        let input = Row()
+        var (written, skipped, warnings) = (0, 0, 0)
+        while try source.read(into: input) {
+            let number = source.position
+            if number % Self.intervals.check == 1 { try attempt.check() }
+            if number % Self.intervals.progress == 0 { attempt.progress(source.progress) }
             do {
-                let row = try rules.apply(to: input, index: read) { warning in
+                let row = try rules.apply(to: input, index: number) { warning in
                     warnings += 1
-                    if warnings <= Self.notedLimit { attempt.note("row \(read): \(warning)") }
+                    if warnings <= Self.notedLimit { attempt.note("row \(number): \(warning)") }
                 }
-                guard let row else { return }
+                guard let row else { continue }
                 try target.add(row)
                 written += 1
-            } catch let fault as RowRules.Fault {
+            } catch let fault as RowFault {
                 skipped += 1
-                guard skipped <= errorLimit else {
-                    throw JobFailure("BAD_ROW", "row \(read): \(fault.text)", isFinal: true)
-                }
-                if skipped <= Self.notedLimit { attempt.note("row \(read) is left out: \(fault.text)") }
+                let reason = source.describe(fault, of: input)
+                guard skipped <= errorLimit else { throw JobFailure(fault.code, reason, isFinal: true) }
+                if skipped <= Self.notedLimit { attempt.note("Skipped \(reason)") }
+                try rejects?.add(input, reason: reason)
             }
         }
-        var result = try target.finish()
-        for (name, count) in [("read", read), ("written", written), ("skipped", skipped)] {
+        var result = try target.finish(overwrite)
+        for (name, count) in [("read", source.position), ("written", written), ("skipped", skipped)] {
             result.set(name, .count(count))
         }
+        // Last, because it may replace the source, which a retry would need.
+        if let rejects { result.set("rejects", try rejects.finish(overwrite == .keepBoth ? .keepBoth : .replace)) }
         return .object(result)
     }
 
-    private func forEachRow(_ body: (JSONValue) throws -> Void) throws {
-        guard let from = try with.object("from"),
-            ["file", "text", "rows"].count(where: { from[$0] != nil }) == 1
-        else { throw with.mismatch("from", expected: "an object with one of 'file', 'text' and 'rows'") }
-        if let rows = try from.list("rows") { return try rows.forEach(body) }
-        var reader = try RowFormat(from).makeReader()
-        if let text = try from.text("text") { return try reader.read(Array(text.utf8), isLast: true).forEach(body) }
-        let converter = try TextConverter(from.text("encoding"), isReading: true)
-        try FileSource(folders.locate(from.required("file"))).forEachPiece(attempt) {
-            try reader.read(converter.convert($0), isLast: false).forEach(body)
+    private func evaluate() throws -> JSONValue {
+        let nothing = Row()
+        nothing.set(.null)
+        do {
+            return try rules.apply(to: nothing, index: 1) { attempt.note($0) }?.json ?? .null
+        } catch {
+            throw JobFailure(error.code, error.text, isFinal: true)
         }
-        try reader.read(converter.convert([], isLast: true), isLast: true).forEach(body)
-    }
-}
-
-/// Where rows go: into a file, a text or a list.
-private struct RowTarget {
-    private var writer: RowWriter?
-    private var file: (draft: FileDraft, converter: TextConverter, overwrites: Bool)?
-    private var rows: [JSONValue] = []
-    private var text: [UInt8] = []
-    private var size = 0
-
-    init(_ with: JobArguments, _ folders: AllowedFolders, _ attempt: Attempt) throws {
-        guard let to = try with.object("to") else { return }
-        let encoding = try to.text("encoding")
-        writer = RowWriter(try RowFormat(to), encoding: encoding)
-        guard let path = try to.text("file") else { return }
-        file = (
-            try FileDraft(for: folders.locate(path, isTarget: true), attempt),
-            try TextConverter(encoding, isReading: false), try to.flag("overwrite")
-        )
     }
 
-    mutating func add(_ row: JSONValue) throws {
-        if let bytes = try writer?.text(of: row) {
-            text += bytes
-        } else {
-            rows.append(row)
-            size += row.serialized().count
+    private func openSource() throws -> RowSource {
+        guard let from = try with.object("from"), ["file", "text", "rows"].count(where: { from[$0] != nil }) == 1 else {
+            throw JobFailure.invalid("'with.from' must have exactly one of 'file', 'text' and 'rows'")
         }
-        if let file, text.count >= FileSource.pieceBytes {
-            try file.draft.write(file.converter.convert(exchange(&text, with: [])))
-        }
-        guard size + text.count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
+        if let rows = try from.list("rows") { return RowSource(rows: rows, trims: try from.flag("trim")) }
+        let format = try RowFormat(from, path: from.text("file"))
+        if let text = try from.text("text") { return try RowSource(text: text, format, rules.schema) }
+        return try RowSource(FileSource(folders.locate(from.required("file"))), format, rules.schema, attempt)
     }
 
-    mutating func finish() throws -> JSONObject {
-        var result = JSONObject()
-        text += try writer?.closing() ?? []
-        if let file {
-            try file.draft.write(file.converter.convert(text, isLast: true))
-            result.set("path", .string(file.draft.target.path))
-            result.set("bytes", .count(try file.draft.commit(overwrites: file.overwrites)))
-        } else {
-            result.set(writer == nil ? "rows" : "text", writer == nil ? .array(rows) : .decoded(text))
+    private func openTarget(_ to: JobArguments?) throws -> RowTarget {
+        guard let to else { return RowTarget() }
+        let path = try to.text("file")
+        let format = try RowFormat(to, path: path)
+        return try RowTarget(format, to: path.map { try FileDraft(for: folders.locate($0, isTarget: true), attempt) })
+    }
+
+    private func openRejects(for source: RowSource, beside to: JobArguments?) throws -> Rejects? {
+        guard let path = try with.text("rejects") else { return nil }
+        let place = try folders.locate(path, isTarget: true)
+        guard try to?.text("file").map({ try folders.locate($0).path }) != place.path else {
+            throw JobFailure.invalid("'with.rejects' and 'with.to.file' must be different files")
         }
-        return result
+        return try Rejects(FileDraft(for: place, attempt, role: "rejects"), for: source)
     }
 }

@@ -1,24 +1,66 @@
 import JSON
 import JobKit
 
-/// One row a line; empty lines are none.
-struct LineReader: RowReader {
+/// Takes text in UTF-8 piece by piece, and gives the rows that have become whole.
+protocol DocumentParser {
+    mutating func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue]
+}
+
+/// Reads the formats in which each row names its own fields.
+final class DocumentReader: RowReader {
+    private var parser: (any DocumentParser)?
+    private let input: TextInput?
+    private var waiting: ArraySlice<JSONValue> = []
+
+    init(_ rows: [JSONValue]) { (waiting, input) = (rows[...], nil) }
+
+    init(_ parser: any DocumentParser, _ input: TextInput) { (self.parser, self.input) = (parser, input) }
+
+    func read(into row: Row) throws -> Bool {
+        while waiting.isEmpty, parser != nil {
+            let piece = try input?.next()
+            waiting = try parser?.read(piece ?? [], isLast: piece == nil)[...] ?? []
+            if piece == nil { parser = nil }
+        }
+        guard var value = waiting.popFirst() else { return false }
+        if var object = value.objectValue, object.remove(Rejects.column) != nil { value = .object(object) }
+        row.set(value)
+        return true
+    }
+}
+
+/// One row a line; blank lines are none.
+struct LineParser: DocumentParser {
     private let row: (ArraySlice<UInt8>) throws -> JSONValue
     private var held: [UInt8] = []
     private var line = 0
 
     init(_ row: @escaping (ArraySlice<UInt8>) throws -> JSONValue) { self.row = row }
 
+    /// For columns of fixed widths.
+    init(fixed columns: [RowFormat.Column]) {
+        self.init { line in
+            var (rest, object) = (String(decoding: line, as: UTF8.self).unicodeScalars[...], JSONObject())
+            for column in columns {
+                var field = rest.prefix(column.width).drop { $0 == " " }
+                while field.last == " " { field.removeLast() }
+                rest = rest.dropFirst(column.width)
+                object.set(column.name, .string(String(field)))
+            }
+            return .object(object)
+        }
+    }
+
     mutating func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue] {
         var lines = (held + piece).split(separator: 10, omittingEmptySubsequences: false)
-        guard lines.allSatisfy({ $0.count <= RowText.rowBytes }) else { throw RowText.tooLarge }
+        guard lines.allSatisfy({ $0.count <= RowLimits.rowBytes }) else { throw RowLimits.tooLarge }
         held = isLast ? [] : Array(lines.removeLast())
         var rows: [JSONValue] = []
         for var text in lines {
             line += 1
             if text.last == 13 { text.removeLast() }
             do {
-                if !text.isEmpty { rows.append(try row(text)) }
+                if text.contains(where: { $0 > .space }) { rows.append(try row(text)) }
             } catch let failure as JobFailure {
                 throw JobFailure.badContent("line \(line): \(failure.text)")
             }
@@ -27,85 +69,8 @@ struct LineReader: RowReader {
     }
 }
 
-/// RFC 4180, with any delimiter and either end of lines. A quote within a field that began without one is text.
-struct CSVReader: RowReader {
-    private enum Place {
-        case fieldStart
-        case plain
-        case quoted
-        /// Behind a quote within quotes: another one is text, anything else ends the field.
-        case behindQuote
-    }
-
-    private let delimiter: UInt8
-    private var awaitsHeader: Bool
-    private var names: [String]?
-    private var place = Place.fieldStart
-    private var field: [UInt8] = []
-    private var fields: [String] = []
-    private var size = 0
-    private var line = 1
-
-    init(_ format: RowFormat) {
-        (delimiter, awaitsHeader, names) = (format.delimiter, format.hasHeader, format.columns?.map(\.name))
-    }
-
-    mutating func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue] {
-        var rows: [JSONValue] = []
-        for byte in piece {
-            size += 1
-            guard size <= RowText.rowBytes else { throw RowText.tooLarge }
-            switch (place, byte) {
-            case (.quoted, 34): place = .behindQuote
-            case (.quoted, _): field.append(byte)
-            case (.fieldStart, 34): place = .quoted
-            case (.behindQuote, 34):
-                field.append(byte)
-                place = .quoted
-            case (_, delimiter): endField()
-            case (_, 10), (_, 13): try endRow(&rows)
-            case (.behindQuote, _): throw JobFailure.badContent("line \(line): Expected a delimiter behind a quote")
-            case (.fieldStart, _), (.plain, _):
-                field.append(byte)
-                place = .plain
-            }
-            if byte == 10 { line += 1 }
-        }
-        guard isLast else { return rows }
-        guard place != .quoted else { throw JobFailure.badContent("Expected a closing quote before the end") }
-        try endRow(&rows)
-        return rows
-    }
-
-    private mutating func endField() {
-        fields.append(String(decoding: field, as: UTF8.self))
-        field.removeAll(keepingCapacity: true)
-        place = .fieldStart
-    }
-
-    private mutating func endRow(_ rows: inout [JSONValue]) throws {
-        size = 0
-        guard place != .fieldStart || !fields.isEmpty else { return }
-        endField()
-        let values = exchange(&fields, with: [])
-        if exchange(&awaitsHeader, with: false) {
-            guard names != nil || Set(values).count == values.count else {
-                throw JobFailure.badContent("Expected different names in the header; give 'columns' instead")
-            }
-            names = names ?? values
-            return
-        }
-        let names = names ?? values.indices.map { "column\($0 + 1)" }
-        self.names = names
-        guard values.count == names.count else {
-            throw JobFailure.badContent("line \(line): Expected \(names.count) fields, but got \(values.count)")
-        }
-        rows.append(RowText.row(names, values))
-    }
-}
-
 /// Finds where the elements of one long list end; the parser reads each.
-struct JSONListReader: RowReader {
+struct JSONListParser: DocumentParser {
     /// 1 directly within the list.
     private var depth = 0
     private var isOver = false
@@ -127,7 +92,7 @@ struct JSONListReader: RowReader {
                 continue
             } else if depth == 1, byte == UInt8(ascii: ",") || byte == UInt8(ascii: "]") {
                 isOver = byte == UInt8(ascii: "]")
-                if !isOver || hasComma || !element.isEmpty { rows.append(try RowText.json(element[...])) }
+                if !isOver || hasComma || !element.isEmpty { rows.append(try JobContent.json(element[...])) }
                 (element, hasComma, depth) = ([], true, isOver ? 0 : 1)
                 continue
             } else {
@@ -136,7 +101,7 @@ struct JSONListReader: RowReader {
                 if byte == UInt8(ascii: "]") || byte == UInt8(ascii: "}") { depth = max(1, depth - 1) }
             }
             element.append(byte)
-            guard element.count <= RowText.rowBytes else { throw RowText.tooLarge }
+            guard element.count <= RowLimits.rowBytes else { throw RowLimits.tooLarge }
         }
         guard isOver || !isLast else { throw Self.noList }
         return rows

@@ -3,7 +3,7 @@ import JSON
 import JobKit
 
 /// Reads the elements of one name as rows, with expat; never a DTD. Prefixes of names are left out.
-final class XMLRowReader: RowReader {
+final class XMLRowParser: DocumentParser {
     private struct Open {
         let name: String
         /// In the order of their first appearance.
@@ -48,14 +48,14 @@ final class XMLRowReader: RowReader {
         XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
         XML_SetElementHandler(
             parser,
-            { reader, name, attributes in XMLRowReader.of(reader)?.open(name, attributes) },
-            { reader, _ in XMLRowReader.of(reader)?.close() }
+            { reader, name, attributes in XMLRowParser.of(reader)?.open(name, attributes) },
+            { reader, _ in XMLRowParser.of(reader)?.close() }
         )
         XML_SetCharacterDataHandler(parser) { reader, characters, count in
-            XMLRowReader.of(reader)?.add(UnsafeRawBufferPointer(start: characters, count: Int(count)))
+            XMLRowParser.of(reader)?.add(UnsafeRawBufferPointer(start: characters, count: Int(count)))
         }
         XML_SetStartDoctypeDeclHandler(parser) { reader, _, _, _, _ in
-            XMLRowReader.of(reader)?.fail(.badContent("Expected XML without a DOCTYPE"))
+            XMLRowParser.of(reader)?.fail(.badContent("Expected XML without a DOCTYPE"))
         }
     }
 
@@ -71,12 +71,12 @@ final class XMLRowReader: RowReader {
             let reason = XML_ErrorString(XML_GetErrorCode(parser)).map { String(cString: $0) } ?? "unknown"
             throw JobFailure.badContent("line \(XML_GetCurrentLineNumber(parser)): Expected XML, but got: \(reason)")
         }
-        guard fed - mark <= RowText.rowBytes + piece.count else { throw RowText.tooLarge }
+        guard fed - mark <= RowLimits.rowBytes + piece.count else { throw RowLimits.tooLarge }
         return exchange(&rows, with: [])
     }
 
-    private static func of(_ pointer: UnsafeMutableRawPointer?) -> XMLRowReader? {
-        pointer.map { Unmanaged<XMLRowReader>.fromOpaque($0).takeUnretainedValue() }
+    private static func of(_ pointer: UnsafeMutableRawPointer?) -> XMLRowParser? {
+        pointer.map { Unmanaged<XMLRowParser>.fromOpaque($0).takeUnretainedValue() }
     }
 
     private static func local(_ name: String) -> String { String(name.split(separator: ":").last ?? "") }

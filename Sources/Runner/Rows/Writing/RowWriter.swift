@@ -1,81 +1,169 @@
 import JSON
 import JobKit
 
-/// Turns rows into text in UTF-8, one after the other.
-struct RowWriter {
+/// Turns rows into text in UTF-8, or into the cells of a sheet.
+final class RowWriter {
+    /// What has been written and not taken away yet.
+    let out = ByteStore()
     private let format: RowFormat
-    /// What an XML file says of itself.
-    private let encoding: String
+    private let sheet: SheetWriter?
+    /// A rejects file also has the surplus cells of malformed rows, and its escapes can be undone.
+    private let isForRejects: Bool
+    private let delimiter: UInt8
     private var names: [String]?
     private var count = 0
+    /// The layout that `cells` and `keys` were made for.
+    private var layout: Layout?
+    /// The row's cell for each column.
+    private var cells: [Int?] = []
+    /// For JSON: what precedes each value.
+    private var keys: [[UInt8]] = []
 
-    init(_ format: RowFormat, encoding: String?) {
-        (self.format, self.encoding, names) = (format, encoding ?? "UTF-8", format.columns?.map(\.name))
+    init(_ format: RowFormat, sheet: SheetWriter?, isForRejects: Bool) {
+        (self.format, self.sheet, self.isForRejects) = (format, sheet, isForRejects)
+        (names, delimiter) = (format.columns?.map(\.name), format.delimiter ?? .comma)
     }
 
-    mutating func text(of row: JSONValue) throws -> [UInt8] {
-        names = names ?? row.objectValue?.keys
-        let start = count == 0 ? try opening() : []
+    func write(_ row: Row) throws {
+        if names == nil, row.layout.isObject { names = row.layout.names }
+        if count == 0 { try open() }
         count += 1
+        if row.layout !== layout { try adopt(row) }
         switch format.kind {
-        case .json: return start + (count == 1 ? [10] : Array(",\n".utf8)) + row.serialized()
-        case .jsonl: return row.serialized() + format.lineEnd
-        case .xml: return start + (try xml(row, named: format.element)) + [10]
-        case .csv: return start + line(try cells(of: row))
-        case .fixed:
-            return try zip(format.columns ?? [], cells(of: row)).flatMap { try padded($1, $0) } + format.lineEnd
+        case .json:
+            out.append(count == 1 ? "\n" : ",\n")
+            writeJSON(row)
+        case .jsonl:
+            writeJSON(row)
+            out.append(format.lineEnd)
+        case .xml:
+            try writeXML(row.json, named: format.element)
+            out.append(.lineFeed)
+        case .csv, .xlsx: try writeRecord(row, cells: isForRejects ? Array(row.cells.indices) : cells, isHeader: false)
+        case .fixed: try writeFixed(row)
         }
     }
 
-    /// What follows the last row.
-    func closing() throws -> [UInt8] {
-        let end = format.kind == .json ? "\n]\n" : format.kind == .xml ? "</\(format.root)>\n" : ""
-        return (count == 0 ? try opening() : []) + Array(end.utf8)
+    func close() throws {
+        if count == 0 { try open() }
+        out.append(format.kind == .json ? "\n]\n" : format.kind == .xml ? "</\(format.root)>\n" : "")
+        try sheet?.close()
     }
 
-    private func opening() throws -> [UInt8] {
+    private func open() throws {
         switch format.kind {
-        case .json: Array("[".utf8)
-        case .xml: Array("<?xml version=\"1.0\" encoding=\"\(encoding)\"?>\n<\(try checked(format.root))>\n".utf8)
-        case .csv: format.hasHeader ? names.map(line) ?? [] : []
-        case .jsonl, .fixed: []
+        case .json: out.append("[")
+        case .xml:
+            let encoding = format.encoding ?? "UTF-8"
+            out.append("<?xml version=\"1.0\" encoding=\"\(encoding)\"?>\n<\(try checked(format.root))>\n")
+        case .csv, .xlsx:
+            guard format.hasHeader, let names else { return }
+            let header = Row()
+            for name in names { header.add(.text, name) }
+            try writeRecord(header, cells: Array(names.indices), isHeader: true)
+        case .jsonl, .fixed: break
         }
     }
 
     private func failure(_ text: String) -> JobFailure { .badContent("row \(count) of the target: \(text)") }
 
-    private func cells(of row: JSONValue) throws -> [String] {
-        guard let object = row.objectValue, let names else {
-            throw failure("Expected an object, but got \(row.kindName)")
+    private func adopt(_ row: Row) throws {
+        let own = row.layout.names
+        switch format.kind {
+        case .json, .jsonl: keys = own.map { JSONValue.string($0).serialized() + [.colon] }
+        case .xml: break
+        case .csv, .xlsx, .fixed:
+            guard row.layout.isObject, let names else {
+                throw failure("Expected an object, but got \(row.json.kindName)")
+            }
+            // Only who names the columns has chosen to leave fields out.
+            if format.columns == nil, own != names, let other = own.first(where: { !names.contains($0) }) {
+                throw failure("the first row had no field \(quoted(other)); give 'columns'")
+            }
+            cells = own == names ? Array(own.indices) : names.map { own.firstIndex(of: $0) }
         }
-        // Only who names the columns has chosen to leave fields out.
-        if format.columns == nil, object.keys != names, let other = object.keys.first(where: { !names.contains($0) }) {
-            throw failure("the first row had no field \(quoted(other)); give 'columns'")
+        layout = row.layout
+    }
+
+    // MARK: CSV
+
+    private func writeRecord(_ row: Row, cells: [Int?], isHeader: Bool) throws {
+        if let sheet { return try sheet.write(row, cells: cells, isHeader: isHeader) }
+        let start = out.count
+        for column in cells.indices {
+            if column > 0 { out.append(delimiter) }
+            guard let cell = cells[column] else { continue }
+            if row.cells[cell].kind == .number, format.hasDecimalComma {
+                row[cell].map { $0 == .point ? .comma : $0 }.withUnsafeBufferPointer(writeField)
+            } else {
+                writeField(row[cell])
+            }
         }
-        return names.map { name in
-            guard let value = object[name], !value.isNull else { return "" }
-            return String(decoding: value.contentBytes, as: UTF8.self)
+        // An empty line would be no row.
+        if cells.count == 1, out.count == start { out.append("\"\"") }
+        out.append(format.lineEnd)
+    }
+
+    private func writeField(_ text: ByteSpan) {
+        let isEscaped = format.escapesFormulas && Formulas.needsEscape(text, isReversible: isForRejects)
+        let delimiter = delimiter
+        let isQuoted = text.contains { $0 == delimiter || $0 == .quote || $0 == .lineFeed || $0 == .carriageReturn }
+        if isQuoted { out.append(.quote) }
+        if isEscaped { out.append(.apostrophe) }
+        guard isQuoted else { return out.append(text) }
+        for byte in text {
+            out.append(byte)
+            if byte == .quote { out.append(byte) }
+        }
+        out.append(.quote)
+    }
+
+    // MARK: JSON
+
+    private func writeJSON(_ row: Row) {
+        guard row.layout.isObject else { return writeJSON(row[0], row.cells[0].kind) }
+        out.append(UInt8(ascii: "{"))
+        for index in keys.indices {
+            if index > 0 { out.append(.comma) }
+            out.append(keys[index])
+            writeJSON(row[index], row.cells[index].kind)
+        }
+        out.append(UInt8(ascii: "}"))
+    }
+
+    private func writeJSON(_ text: ByteSpan, _ kind: Row.Kind) {
+        switch kind {
+        case .null: out.append("null")
+        case .number, .boolean, .json: out.append(text)
+        case .text, .date, .time, .dateTime, .error:
+            if text.contains(where: { $0 < .space || $0 == .quote || $0 == UInt8(ascii: "\\") }) {
+                return out.append(JSONValue.string(text.text).serialized())
+            }
+            out.append(.quote)
+            out.append(text)
+            out.append(.quote)
         }
     }
 
-    private func line(_ cells: [String]) -> [UInt8] {
-        let fields = cells.map { cell -> [UInt8] in
-            let isPlain = !cell.utf8.contains { $0 == format.delimiter || $0 == 34 || $0 == 10 || $0 == 13 }
-            // An empty line would be no row.
-            guard !isPlain || cells == [""] else { return Array(cell.utf8) }
-            return [34] + cell.utf8.flatMap { $0 == 34 ? [$0, $0] : [$0] } + [34]
+    // MARK: Fixed widths
+
+    private func writeFixed(_ row: Row) throws {
+        for (column, cell) in zip(format.columns ?? [], cells) {
+            let text = cell.map { row[$0] } ?? ByteSpan(start: nil, count: 0)
+            // A column without a width takes the rest of the line.
+            let padding = column.width == 0 ? 0 : column.width - text.count { $0 & 0xC0 != 0x80 }
+            guard padding >= 0, isForRejects || !text.contains(where: { $0 == .lineFeed || $0 == .carriageReturn })
+            else {
+                throw failure("\(quoted(column.name)) does not fit into \(column.width) characters of one line")
+            }
+            if !column.isRight { out.append(text) }
+            for _ in 0..<padding { out.append(.space) }
+            if column.isRight { out.append(text) }
         }
-        return Array(fields.joined(separator: [format.delimiter])) + format.lineEnd
+        out.append(format.lineEnd)
     }
 
-    private func padded(_ cell: String, _ column: RowFormat.Column) throws -> [UInt8] {
-        let room = column.width - cell.unicodeScalars.count
-        guard room >= 0, !cell.utf8.contains(where: { $0 == 10 || $0 == 13 }) else {
-            throw failure("\(quoted(column.name)) does not fit into \(column.width) characters of one line")
-        }
-        let spaces = [UInt8](repeating: 32, count: room)
-        return column.isRight ? spaces + cell.utf8 : cell.utf8 + spaces
-    }
+    // MARK: XML
 
     private func checked(_ name: String) throws -> String {
         guard let first = name.first, first.isLetter || first == "_",
@@ -84,30 +172,58 @@ struct RowWriter {
         return name
     }
 
-    private func xml(_ value: JSONValue, named name: String) throws -> [UInt8] {
-        let content: [UInt8]
-        switch value {
-        case .null: return []
-        case .array(let items): return try items.flatMap { try xml($0, named: name) }
-        case .object(let object):
-            content = try object.members.flatMap {
-                try $0.key == "_text" ? escaped($0.value) : xml($0.value, named: $0.key)
-            }
-        case .bool, .number, .string: content = try escaped(value)
+    private func writeXML(_ value: JSONValue, named name: String) throws {
+        if value.isNull { return }
+        if let items = value.arrayValue {
+            for item in items { try writeXML(item, named: name) }
+            return
         }
-        return Array("<\(try checked(name))>".utf8) + content + Array("</\(name)>".utf8)
+        out.append("<\(try checked(name))>")
+        if let object = value.objectValue {
+            for member in object.members {
+                try member.key == "_text" ? writeXMLText(member.value) : writeXML(member.value, named: member.key)
+            }
+        } else {
+            try writeXMLText(value)
+        }
+        out.append("</\(name)>")
     }
 
-    private func escaped(_ value: JSONValue) throws -> [UInt8] {
-        try value.contentBytes.flatMap { byte -> [UInt8] in
+    private func writeXMLText(_ value: JSONValue) throws {
+        for byte in value.contentBytes {
             switch Unicode.Scalar(byte) {
-            case "<": return Array("&lt;".utf8)
-            case ">": return Array("&gt;".utf8)
-            case "&": return Array("&amp;".utf8)
-            case "\r": return Array("&#13;".utf8)
-            case "\t", "\n", " "...: return [byte]
+            case "<": out.append("&lt;")
+            case ">": out.append("&gt;")
+            case "&": out.append("&amp;")
+            case "\r": out.append("&#13;")
+            case "\t", "\n", " "...: out.append(byte)
             default: throw failure("XML cannot hold the control character \(byte)")
             }
         }
+    }
+}
+
+/// Spreadsheet programs compute a CSV field that begins with `=`, `+`, `-` or `@`, whether or not it is in quotes.
+enum Formulas {
+    /// - Parameter isReversible: whether a text that looks escaped already gets another apostrophe.
+    static func needsEscape(_ text: ByteSpan, isReversible: Bool) -> Bool {
+        var index = 0
+        while isReversible, index < text.count, text[index] == .apostrophe { index += 1 }
+        while case let size = text.spaceSize(at: index), size > 0 { index += size }
+        guard index < text.count else { return false }
+        switch Unicode.Scalar(text[index]) {
+        case "=", "@": return true
+        case "+", "-": return !isNumber(text.part(index + 1..<text.count))
+        default: return false
+        }
+    }
+
+    private static func isNumber(_ text: ByteSpan) -> Bool {
+        let mantissa = text.prefix { $0.isDigit || $0 == .point || $0 == .comma }
+        guard mantissa.contains(where: { $0.isDigit }) else { return false }
+        var rest = text[mantissa.endIndex...]
+        guard let mark = rest.popFirst() else { return true }
+        if rest.first == .minus || rest.first == .plus { rest = rest.dropFirst() }
+        return mark | 0x20 == UInt8(ascii: "e") && !rest.isEmpty && rest.allSatisfy { $0.isDigit }
     }
 }

@@ -1,13 +1,17 @@
 import Compression
 import JSON
 
-@testable import BuiltInJobs
 @testable import JobKit
+@testable import Rows
 
 /// The rows that jobs read from files, and the logs that clients read from runners.
 extension FuzzTarget {
     static let rowTargets = [
-        rows("csv", seeds: ["a,b\r\n1,\"x\"\"\n,y\"\n\n2,\n"], words: [",", ",,"]),
+        rows(
+            "csv",
+            seeds: ["a,b\r\n1,\"x\"\"\n,y\"\n\n2,\n"],
+            words: [",", ",,", ";", "\t", "sep=;\n", "_rejection,"]
+        ),
         rows("json", seeds: [#"[{"a":"]\",","b":[1,{}]}, null ,2]"#, "[]"], words: ["[", "]", "{", "}", ",", ":"]),
         rows("jsonl", seeds: ["{\"a\":1}\r\n\n[2]\n\"x\""], words: ["{}", "[]", "null"]),
         rows(
@@ -26,16 +30,13 @@ extension FuzzTarget {
     /// However a file is cut into pieces, it has the same rows or is refused.
     private static func rows(_ format: String, seeds: [String], words: [String] = [], more: String = "") -> FuzzTarget {
         @Sendable func read(_ input: [UInt8], size: Int) throws -> [JSONValue] {
-            let with = try JobArguments(
-                JSONParser.parse(#"{"format":"\#(format)"\#(more)}"#),
-                declared: RowFormat.arguments
-            )
-            var (reader, rows) = (try RowFormat(with).makeReader(), [JSONValue]())
-            let converter = try TextConverter(nil, isReading: true)
-            for start in stride(from: 0, to: input.count, by: size) {
-                rows += try reader.read(converter.convert(Array(input[start...].prefix(size))), isLast: false)
-            }
-            return rows + (try reader.read(converter.convert([], isLast: true), isLast: true))
+            let options = try JSONParser.parse(#"{"format":"\#(format)"\#(more)}"#)
+            let format = try RowFormat(JobArguments(options, declared: RowFormat.readingArguments), path: nil)
+            let text = TextInput(try TextConverter(nil, isReading: true).convert(input, isLast: true), pieceBytes: size)
+            let (source, row) = (try RowSource(text, HeaderSearch(format, RowSchema()), RowSchema()), Row())
+            var rows: [JSONValue] = []
+            while try source.read(into: row) { rows.append(row.damage.map { .string($0) } ?? row.json) }
+            return rows
         }
         return FuzzTarget(
             name: "rows-\(format)",

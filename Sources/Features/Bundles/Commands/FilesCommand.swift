@@ -1,0 +1,166 @@
+import ArgumentParser
+import CommandLineClient
+import Glibc
+import JSON
+import JobKit
+import Rows
+
+/// `files`: local files with rows.
+struct FilesCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "files",
+        abstract: "See how jobs would read a file.",
+        subcommands: [FilesInspectCommand.self]
+    )
+}
+
+/// `files inspect`.
+struct FilesInspectCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "inspect",
+        abstract: "Show a file's format, encoding, header, types and first rows, and a schema to start from.",
+        discussion: """
+            Reads CSV, xlsx, JSON, JSON Lines and XML without a server. Types are inferred from the first \
+            \(Inspection.sampleRows) rows. The options are those of a transform's "from".
+
+            Examples:
+              thalweg files inspect prices.csv
+              thalweg files inspect book.xlsx --sheet Orders --json | jq .schema
+            """
+    )
+
+    @Argument(help: "The file.", completion: .file())
+    var file: String
+
+    @Option(help: "csv, xlsx, json, jsonl or xml. Default: by the file's extension or content.")
+    var format: String?
+
+    @Option(help: "The text's encoding. Default: detected.")
+    var encoding: String?
+
+    @Option(help: "The character between CSV fields. Default: detected.")
+    var delimiter: String?
+
+    @Option(help: "The name or number of a workbook's sheet. Default: the first.")
+    var sheet: String?
+
+    @Option(help: "The name of a row in XML. Default: row.")
+    var element: String?
+
+    @Option(help: "How many rows to ignore at the top.")
+    var skipRows: Int?
+
+    @Flag(help: "No row has the names of the columns.")
+    var noHeader = false
+
+    @Option(help: "How many rows to show.")
+    var rows = 5
+
+    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    var isJSON = false
+
+    func validate() throws {
+        guard (0...Inspection.sampleRows).contains(rows) else {
+            throw ValidationError("--rows must be between 0 and \(Inspection.sampleRows).")
+        }
+    }
+
+    func run() throws {
+        try ClientCommands.readingFiles(isJSON: isJSON) {
+            let found: Inspection
+            do {
+                found = try Inspection(open(), options: options, shownRows: rows)
+            } catch let failure as JobFailure {
+                throw ClientFailure.refused(TerminalText.sanitized(failure.text))
+            }
+            try Console.lines(isJSON ? [document(found).compactText] : lines(found).map(TerminalText.sanitized))
+        }
+    }
+
+    /// Unlike a job, the command follows symbolic links.
+    private func open() throws -> FileSource {
+        guard let resolved = realpath(file, nil) else { throw JobFailure.file("read", file) }
+        defer { free(resolved) }
+        let place = FilePlace(folder: try Descriptor(folder: "/"), name: String(cString: resolved), path: file)
+        return try FileSource(place)
+    }
+
+    private var options: JSONObject {
+        var options = JSONObject()
+        for (name, text) in [
+            ("format", format), ("encoding", encoding), ("delimiter", delimiter), ("element", element),
+        ] {
+            if let text { options.set(name, .string(text)) }
+        }
+        if let sheet { options.set("sheet", Int64(sheet).map { .int($0) } ?? .string(sheet)) }
+        if let skipRows { options.set("skipRows", .count(skipRows)) }
+        if noHeader { options.set("header", .bool(false)) }
+        return options
+    }
+
+    private func document(_ found: Inspection) -> JSONValue {
+        var (schema, doubts) = (JSONObject(), JSONObject())
+        for column in found.columns where !column.field.isEmpty {
+            schema.set(column.name, .object(column.field))
+            if let doubt = column.doubt { doubts.set(column.name, .string(doubt)) }
+        }
+        func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
+        return JSONValue(members: [
+            "format": .string(found.format), "encoding": text(found.encoding),
+            "byteOrderMark": .bool(found.hasByteOrderMark), "delimiter": text(found.delimiter),
+            "sheet": text(found.sheet), "sheets": .array(found.sheets.map(text)),
+            "headerLine": found.headerLine.map { .count($0) } ?? .null,
+            "columns": .array(found.columns.map { text($0.name) }), "schema": .object(schema),
+            "doubts": .object(doubts), "problems": .array(found.problems.map(text)),
+            "sampledRows": .count(found.rowCount), "isComplete": .bool(found.isComplete), "rows": .array(found.rows),
+        ])
+    }
+
+    private func lines(_ found: Inspection) -> [String] {
+        let facts: KeyValuePairs<String, String?> = [
+            "format": found.format,
+            "encoding": found.encoding.map { $0 + (found.hasByteOrderMark ? ", with a byte order mark" : "") },
+            "delimiter": found.delimiter.map { $0 == "\t" ? "tab" : $0 },
+            "sheet": found.sheet.map { "\($0) (of \(found.sheets.joined(separator: ", ")))" },
+            "header": found.headerLine.map { "line \($0)" },
+            "rows": (found.isComplete ? "" : "at least ") + TerminalText.grouped(found.rowCount),
+        ]
+        var lines = facts.compactMap { name, value in value.map { TerminalText.padded(name, to: 11) + $0 } }
+        lines += found.problems.map { TerminalText.padded("problem", to: 11) + $0 }
+        guard !found.columns.isEmpty else { return lines + found.rows.map(\.compactText) }
+        var table = Table(found.columns.map { .text($0.name) })
+        for row in found.rows {
+            table.append(
+                found.columns.map { column in
+                    row.objectValue?[column.name].map { $0.isNull ? "" : $0.scalarText ?? $0.compactText } ?? ""
+                }
+            )
+        }
+        if !found.rows.isEmpty { lines += [""] + table.lines(fitting: Terminal.current().width) }
+        return lines + [""] + step(found)
+    }
+
+    /// A bundle step that reads the file.
+    private func step(_ found: Inspection) -> [String] {
+        var from = JSONObject()
+        from.set("file", .string(file))
+        if !file.lowercased().hasSuffix("." + found.format) { from.set("format", .string(found.format)) }
+        for member in options.members { from.set(member.key, member.value) }
+        let fields = found.columns.filter { !$0.field.isEmpty }.map { column in
+            "      \(Self.yaml(column.name)): \(Self.yaml(column.field))" + (column.doubt.map { "  # \($0)" } ?? "")
+        }
+        return ["- transform:", "    from: \(Self.yaml(from))"] + (fields.isEmpty ? [] : ["    schema:"] + fields)
+    }
+
+    private static func yaml(_ object: JSONObject) -> String {
+        let members = object.members.map { "\($0.key): \($0.value.stringValue.map(yaml) ?? $0.value.compactText)" }
+        return "{" + members.joined(separator: ", ") + "}"
+    }
+
+    private static func yaml(_ text: String) -> String {
+        let isPlain =
+            text.first?.isLetter == true && text.allSatisfy { $0.isLetter || $0.isNumber || "_./-".contains($0) }
+            && !["true", "false", "null"].contains(text.lowercased())
+        return isPlain ? text : JSONValue.string(text).compactText
+    }
+}

@@ -1,0 +1,89 @@
+/// Finds the header among the first records of a CSV file or a sheet.
+struct HeaderSearch {
+    private static let sampleRows = 100
+
+    let format: RowFormat
+    let expectsDecimalComma: Bool
+    /// For `files inspect`, whose findings a person checks.
+    let isGuessing: Bool
+    /// The loose forms of the names that the header should have.
+    private let wanted: Set<String>
+
+    init(_ format: RowFormat, _ schema: RowSchema, isGuessing: Bool = false) {
+        (self.format, self.isGuessing) = (format, isGuessing)
+        wanted = Set((format.columns?.map(\.name) ?? schema.fields.map(\.name)).map(Layout.looseForm))
+        expectsDecimalComma = schema.fields.contains { $0.decimal == .comma }
+    }
+
+    /// Whether blanks around names are insignificant. Without a schema, names are taken as they stand.
+    var isLenient: Bool { isGuessing || format.columns == nil && !wanted.isEmpty }
+
+    /// Reads the first records that `skipRows` leaves. Empty ones are left out.
+    func sample(_ records: any RowReader, skipsFirst: Bool, into rows: inout [Row]) throws {
+        let (row, skipped) = (Row(), (format.skippedRows ?? 0) + (skipsFirst ? 1 : 0))
+        var (size, isRejects, isAfterGap) = (0, false, false)
+        while rows.count < Self.sampleRows, size < RowLimits.rowBytes, try records.read(into: row) {
+            isRejects = isRejects || row.line == 1 && Rejects.isHeader(row)
+            guard isRejects || row.line > skipped, !TableReader.isEmpty(row) else {
+                isAfterGap = true
+                continue
+            }
+            let kept = Row()
+            kept.copy(from: row)
+            // A sheet does not store its empty rows. In CSV, a record may have several lines.
+            let skipsLines = format.kind == .xlsx && row.line > (rows.last?.line ?? 0) + 1
+            kept.followsEmptyRow = exchange(&isAfterGap, with: false) || skipsLines
+            rows.append(kept)
+            size += row.bytes.count + 16 * row.count
+        }
+    }
+
+    /// The position of the header; nil if there is none.
+    func header(in rows: [Row]) -> Int? {
+        guard let first = rows.first else { return nil }
+        if Rejects.isHeader(first) { return 0 }
+        guard format.hasHeader else { return nil }
+        guard !wanted.isEmpty else { return format.skippedRows == nil ? headerBelowTitle(in: rows) ?? 0 : 0 }
+        let counts = rows.map(matches)
+        // `columns` replaces the header's names, so a few matches mean nothing.
+        guard let most = counts.max(), format.columns == nil || most == wanted.count else { return 0 }
+        return counts.firstIndex(of: most)
+    }
+
+    private func matches(_ row: Row) -> Int {
+        wanted.isEmpty ? 0 : wanted.intersection(row.texts.map(Layout.looseForm)).count
+    }
+
+    /// Without a schema only the shape can tell a title from a header. A wrong guess would lose a row silently, so the
+    /// first row must be unfit for a header, and be set off by a blank line or by empty cells.
+    private func headerBelowTitle(in rows: [Row]) -> Int? {
+        func filled(_ row: Row) -> [Int] { row.cells.indices.filter { !row.isBlank($0) } }
+        let counts = rows.map { filled($0).count }
+        guard let most = counts.max(), most > 1,
+            let index = counts.firstIndex(where: { $0 > 2 && 2 * $0 > most || $0 == most }), index > 0
+        else { return nil }
+        let (first, candidate) = (rows[0], rows[index])
+        let isNames = filled(candidate).allSatisfy {
+            candidate.cells[$0].kind == .text && candidate[$0].contains { $0.isLetter || $0 >= 0x80 }
+        }
+        let isPadded = format.kind == .xlsx || first.count == candidate.count
+        let isFit = first.count == candidate.count && first.count - counts[0] < 2 && format.kind == .csv
+        let isBelowTitle = counts[..<index].allSatisfy { $0 == 1 } && isPadded
+        return isNames && !isFit && (isGuessing || candidate.followsEmptyRow || isBelowTitle) ? index : nil
+    }
+
+    /// How well records that were split at one delimiter fit; higher is better, and the first number counts most.
+    func score(_ rows: [Row], isComma: Bool) -> (score: [Int], width: Int) {
+        let index = header(in: rows)
+        let table = rows[(index ?? 0)...]
+        guard let first = table.first else { return ([0], 0) }
+        let alike = table.count { $0.count == first.count && $0.damage == nil }
+        let isRegular = first.count > 1 && 2 * alike > table.count
+        let fit = format.columns.map { $0.count == first.count ? 1 : 0 } ?? (index == nil ? 0 : matches(first))
+        // A delimiter that splits every record evenly wins, and among those the comma, even with fewer columns.
+        let isEven = isRegular && alike == rows.count
+        let preferences = [isEven, isEven && isComma, isRegular].map { $0 ? 1 : 0 }
+        let isRejects = Rejects.isHeader(first)
+        return ([isRejects ? 1 : 0, fit] + preferences + [first.count], first.count)
+    }
+}

@@ -1,0 +1,129 @@
+package import JSON
+package import JobKit
+
+/// The rows of a file, a text or a list, read one at a time.
+///
+/// Unchecked: only one job uses it at a time.
+package final class RowSource: @unchecked Sendable {
+    /// As it was given, with what has been detected.
+    private(set) var format: RowFormat
+    /// How many rows have been read.
+    package private(set) var position = 0
+    private let reader: any RowReader
+    private(set) var input: TextInput?
+    private(set) var workbook: Workbook?
+    private var size = 0
+
+    var table: TableReader? { reader as? TableReader }
+
+    package init(rows: [JSONValue], trims: Bool) {
+        (format, reader) = (RowFormat(.json), DocumentReader(rows))
+        format.trims = trims
+    }
+
+    package convenience init(text: String, _ format: RowFormat, _ schema: RowSchema) throws {
+        try self.init(TextInput(Array(text.utf8)), HeaderSearch(format, schema), schema)
+    }
+
+    package convenience init(_ file: FileSource, _ format: RowFormat, _ schema: RowSchema, _ attempt: Attempt) throws {
+        try self.init(file, format, schema, attempt, isGuessing: false)
+    }
+
+    convenience init(_ file: FileSource, _ given: RowFormat, _ schema: RowSchema, _ attempt: Attempt, isGuessing: Bool)
+        throws
+    {
+        var format = given
+        // Exports are often named .csv or .xls whatever they hold.
+        if try Workbook.isOne(file, attempt), format.kind == .csv { format.kind = .xlsx }
+        let search = HeaderSearch(format, schema, isGuessing: isGuessing)
+        if format.kind == .xlsx {
+            try self.init(Workbook(file, sheet: format.sheet, attempt), search, schema)
+        } else {
+            try self.init(TextInput(file, encoding: format.encoding, attempt), search, schema)
+            size = file.size
+        }
+    }
+
+    private init(_ workbook: Workbook, _ search: HeaderSearch, _ schema: RowSchema) throws {
+        (format, self.workbook) = (search.format, workbook)
+        reader = try TableReader(SheetReader(workbook), search)
+        try check(schema)
+    }
+
+    init(_ input: TextInput, _ search: HeaderSearch, _ schema: RowSchema) throws {
+        var format = search.format
+        switch format.kind {
+        case .csv:
+            let dialect = try CSVDialect.detect(in: input, search)
+            format.delimiter = dialect.delimiter
+            reader = try TableReader(CSVScanner(input, dialect), search, skipsFirst: dialect.hasDeclaration)
+        case .json: reader = DocumentReader(JSONListParser(), input)
+        case .jsonl: reader = DocumentReader(LineParser { try JobContent.json($0) }, input)
+        case .xml: reader = DocumentReader(try XMLRowParser(element: format.element), input)
+        case .fixed: reader = DocumentReader(LineParser(fixed: format.columns ?? []), input)
+        case .xlsx: throw JobFailure.invalid("The format xlsx needs a 'file'")
+        }
+        (self.format, self.input) = (format, input)
+        try check(schema)
+    }
+
+    private func check(_ schema: RowSchema) throws {
+        guard let table, let layout = table.layout, table.headerLine != nil else { return }
+        try schema.check(header: layout, sheets: workbook?.sheetNames ?? [])
+    }
+
+    /// False behind the last row.
+    package func read(into row: Row) throws -> Bool {
+        guard try reader.read(into: row) else { return false }
+        position += 1
+        if format.trims {
+            for index in row.cells.indices where row.cells[index].kind == .text {
+                let kept = row[index].trimmed
+                let start = kept.baseAddress.map { $0 - UnsafePointer(row.bytes.base) } ?? 0
+                row.cells[index].range = start..<start + kept.count
+            }
+        }
+        return true
+    }
+
+    /// Says where the row that was read last is, and what is wrong with it.
+    package func describe(_ fault: RowFault, of row: Row) -> String {
+        "row \(position): \(fault.text)" + (row.line > 0 ? " (line \(row.line))" : "")
+    }
+
+    /// Like `1200000 rows, 40%`.
+    package var progress: String {
+        let share = workbook?.shareRead ?? input.flatMap { size > 0 ? $0.offset * 100 / size : nil }
+        return "\(position) rows" + (share.map { ", \(min($0, 100))%" } ?? "")
+    }
+
+    /// The fields of a schema for which a table has no column.
+    package func missingColumns(of schema: RowSchema) -> [String] {
+        table?.layout.flatMap { try? schema.bind($0) }?.missing.map { schema.fields[$0].name } ?? []
+    }
+
+    // MARK: Pages
+
+    /// Whether it holds an open file and the texts of a workbook while it is suspended.
+    package var isHeavy: Bool { workbook != nil }
+
+    /// Lets go of the file until `resume`.
+    package func suspend() { input?.access = nil }
+
+    /// - Parameter file: in the same state as before.
+    package func resume(_ file: FileSource, _ attempt: Attempt) {
+        input?.access = (file, attempt)
+        workbook?.attempt = attempt
+    }
+}
+
+/// Parses what a job has read.
+package enum JobContent {
+    package static func json(_ bytes: ArraySlice<UInt8>) throws -> JSONValue {
+        do {
+            return try JSONParser.parse(bytes)
+        } catch {
+            throw JobFailure.badContent("Expected JSON: \(error)")
+        }
+    }
+}

@@ -1,0 +1,234 @@
+import FEEL
+package import JSON
+
+/// The names of a row's cells. Rows with the same names share one layout, so that whatever depends on names is worked
+/// out once and recognised by identity.
+final class Layout: Sendable {
+    /// For a row that is no object. Its only cell is its value.
+    static let scalar = Layout([])
+
+    let names: [String]
+
+    init(_ names: [String]) { self.names = names }
+
+    var isObject: Bool { self !== Self.scalar }
+
+    /// The form in which names are compared when they do not match exactly.
+    static func looseForm(of name: String) -> String {
+        var name = name
+        return name.withUTF8 { $0.trimmed.text }.lowercased()
+    }
+}
+
+/// A row that cannot be used. Unlike a `JobFailure`, it may be skipped.
+package struct RowFault: Error {
+    package var code = "BAD_ROW"
+    package let text: String
+
+    init(_ text: String, code: String = "BAD_ROW") { (self.text, self.code) = (text, code) }
+}
+
+/// One row, as cells of UTF-8 in one buffer. Each stage of the pipeline fills the same object again and again, so a row
+/// costs no allocation, and a value that no expression reads never becomes a string.
+package final class Row {
+    enum Kind: UInt8 {
+        case null, text
+        /// In JSON's notation.
+        case number, boolean
+        /// In ISO 8601.
+        case date, time, dateTime
+        /// A list or an object.
+        case json
+        /// What a spreadsheet shows for a failed formula, like `#N/A`.
+        case error
+    }
+
+    struct Cell {
+        var kind: Kind
+        var range: Range<Int>
+    }
+
+    let bytes = ByteStore()
+    var cells: [Cell] = []
+    var layout = Layout.scalar
+    /// Where it begins in a CSV file or a sheet; otherwise 0.
+    var line = 0
+    /// Why it is malformed.
+    var damage: String?
+    var hasQuotes = false
+    /// Set only for the records in which the header is searched.
+    var followsEmptyRow = false
+    private var cellStart = 0
+
+    package init() {}
+
+    var count: Int { cells.count }
+
+    subscript(index: Int) -> ByteSpan { bytes[cells[index].range] }
+
+    func isBlank(_ index: Int) -> Bool { self[index].trimmed.isEmpty }
+
+    var isBlank: Bool { damage == nil && cells.indices.allSatisfy { isBlank($0) } }
+
+    var texts: [String] { cells.indices.map { self[$0].text } }
+
+    func reset() {
+        cells.removeAll(keepingCapacity: true)
+        (bytes.count, cellStart, line, damage, hasQuotes) = (0, 0, 0, nil, false)
+    }
+
+    /// Makes a cell of the bytes that were appended since the last one.
+    @inline(__always)
+    func endCell(_ kind: Kind) {
+        cells.append(Cell(kind: kind, range: cellStart..<bytes.count))
+        cellStart = bytes.count
+    }
+
+    @inline(__always)
+    func add(_ kind: Kind, _ span: ByteSpan) {
+        bytes.append(span)
+        endCell(kind)
+    }
+
+    func add(_ kind: Kind, _ text: String) {
+        bytes.append(text)
+        endCell(kind)
+    }
+
+    func copy(from other: Row) {
+        reset()
+        for index in other.cells.indices { add(other.cells[index].kind, other[index]) }
+        (layout, line, damage, hasQuotes) = (other.layout, other.line, other.damage, other.hasQuotes)
+    }
+
+    /// Keeps the layout if it has these names.
+    private func name<Item>(after items: [Item], _ key: (Item) -> String) {
+        let isSame = layout.isObject && layout.names.elementsEqual(items) { $0 == key($1) }
+        if !isSame { layout = Layout(items.map(key)) }
+    }
+}
+
+// MARK: JSON
+
+extension Row {
+    package var json: JSONValue {
+        guard layout.isObject else { return json(0) }
+        var object = JSONObject()
+        for (index, name) in zip(cells.indices, layout.names) { object.set(name, json(index)) }
+        return .object(object)
+    }
+
+    private func json(_ index: Int) -> JSONValue {
+        switch cells[index].kind {
+        case .null: .null
+        case .number: JSONNumber(text: self[index].text).map { .number($0) } ?? .null
+        case .boolean: .bool(self[index].count == 4)
+        case .json: (try? JSONParser.parse(Array(self[index]))) ?? .string(self[index].text)
+        case .text, .date, .time, .dateTime, .error: .string(self[index].text)
+        }
+    }
+
+    package func set(_ value: JSONValue) {
+        reset()
+        guard let members = value.objectValue?.members else {
+            layout = .scalar
+            return add(value)
+        }
+        name(after: members) { $0.key }
+        for member in members { add(member.value) }
+    }
+
+    private func add(_ value: JSONValue) {
+        switch value {
+        case .null: endCell(.null)
+        case .bool(let flag): add(.boolean, flag ? "true" : "false")
+        case .number(let number): add(.number, number.text)
+        case .string(let text): add(.text, text)
+        case .array, .object:
+            bytes.append(value.serialized())
+            endCell(.json)
+        }
+    }
+}
+
+// MARK: FEEL
+
+extension Row {
+    var feel: FEELValue {
+        guard layout.isObject else { return feel(0) }
+        return .context(FEELContext(zip(cells.indices, layout.names).map { ($1, feel($0)) }))
+    }
+
+    func feel(_ index: Int) -> FEELValue {
+        switch cells[index].kind {
+        case .null: .null
+        case .text, .error: .string(self[index].text)
+        case .number: Decimal(self[index].text).map { .number($0) } ?? .null
+        case .boolean: .boolean(self[index].count == 4)
+        case .date: FEELDate(self[index].text).map { .date($0) } ?? .null
+        case .time: FEELTime(self[index].text).map { .time($0) } ?? .null
+        case .dateTime: FEELDateTime(self[index].text).map { .dateTime($0) } ?? .null
+        case .json: FEELValue(json: json(index))
+        }
+    }
+
+    func set(feel value: FEELValue) {
+        reset()
+        guard case .context(let context) = value else {
+            layout = .scalar
+            return add(feel: value)
+        }
+        name(after: context.entries) { $0.key }
+        for entry in context.entries { add(feel: entry.value) }
+    }
+
+    private func add(feel value: FEELValue) {
+        switch value {
+        case .string(let text): add(.text, text)
+        case .number(let number): add(.number, number.description)
+        case .date(let date):
+            bytes.append(date)
+            endCell(.date)
+        case .time(let time): add(.time, time.description)
+        case .dateTime(let time): add(.dateTime, time.description)
+        default: add(JSONValue(feel: value))
+        }
+    }
+}
+
+extension FEELValue {
+    init(json: JSONValue) {
+        self =
+            switch json {
+            case .null: .null
+            case .bool(let flag): .boolean(flag)
+            case .number(let number): Decimal(number.text).map { .number($0) } ?? .null
+            case .string(let text): .string(text)
+            case .array(let items): .list(items.map { FEELValue(json: $0) })
+            case .object(let object): .context(FEELContext(object.members.map { ($0.key, FEELValue(json: $0.value)) }))
+            }
+    }
+}
+
+extension JSONValue {
+    /// As in variables: what JSON cannot hold becomes text.
+    fileprivate init(feel value: FEELValue) {
+        switch value {
+        case .null, .function: self = .null
+        case .boolean(let flag): self = .bool(flag)
+        case .number(let number): self = JSONNumber(text: number.description).map { .number($0) } ?? .null
+        case .string(let text): self = .string(text)
+        case .list(let items): self = .array(items.map { JSONValue(feel: $0) })
+        case .context(let context):
+            var object = JSONObject()
+            for entry in context.entries { object.set(entry.key, JSONValue(feel: entry.value)) }
+            self = .object(object)
+        case .range(let range): self = .string(range.description)
+        case .date(let date): self = .string(date.description)
+        case .time(let time): self = .string(time.description)
+        case .dateTime(let time): self = .string(time.description)
+        case .daysTimeDuration(let duration): self = .string(duration.description)
+        case .yearsMonthsDuration(let duration): self = .string(duration.description)
+        }
+    }
+}

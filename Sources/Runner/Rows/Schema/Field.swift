@@ -1,0 +1,130 @@
+import FEEL
+import JobKit
+
+/// One field of a schema, which converts the cells of its column.
+final class Field {
+    enum ValueType: String, CaseIterable {
+        case string, number, integer, boolean, date, datetime, time
+    }
+
+    /// Why a text is not a value.
+    enum Problem: Error {
+        case malformed
+        /// It has two readings; the advice names the option that settles it.
+        case ambiguous(String)
+        case advice(String)
+    }
+
+    private static let truths = [
+        "true": true, "1": true, "yes": true, "y": true, "wahr": true, "ja": true,
+        "false": false, "0": false, "no": false, "n": false, "falsch": false, "nein": false,
+    ]
+
+    let name: String
+    let type: ValueType
+    /// Nil unless the schema names it.
+    let decimal: UInt8?
+    let format: DatePattern?
+    private(set) var isRequired = false
+    private(set) var check: FEELExpression?
+    /// The first one in the column. Amounts in another would be added up as if they were the same.
+    private var currency: Int?
+
+    init(_ name: String, _ type: ValueType, decimal: UInt8? = nil, format: DatePattern? = nil) {
+        (self.name, self.type, self.decimal, self.format) = (name, type, decimal, format)
+    }
+
+    convenience init(_ name: String, _ with: JobArguments) throws {
+        let type = ValueType(rawValue: try with.word("type")) ?? .string
+        let format = try with.text("format").map { try DatePattern($0, for: type, field: name) }
+        self.init(name, type, decimal: try with.text("decimal")?.utf8.first, format: format)
+        (isRequired, check) = (try with.flag("required"), try with.expression("check"))
+    }
+
+    func addNull(to row: Row) throws(RowFault) {
+        guard !isRequired else { throw RowFault("\(quoted(name)) is required, but empty") }
+        row.endCell(.null)
+    }
+
+    /// Adds the typed value of a cell to another row.
+    func convert(_ cell: ByteSpan, of kind: Row.Kind, into row: Row) throws(RowFault) {
+        let text = type == .string ? cell : cell.trimmed
+        guard !text.isEmpty else { return try addNull(to: row) }
+        do throws(Problem) {
+            guard kind != .json else { throw .malformed }
+            guard kind != .error else { throw .advice("Correct the formula in the workbook") }
+            switch type {
+            case .string: row.add(.text, text)
+            case .number, .integer: try addNumber(text, isTyped: kind == .number, to: row)
+            case .boolean:
+                guard let truth = Self.truth(text) else { throw .malformed }
+                row.add(.boolean, truth ? "true" : "false")
+            case .date, .datetime, .time: try addMoment(text, of: kind, to: row)
+            }
+        } catch {
+            let found = kind != .json ? quoted(cell.text) : cell.first == UInt8(ascii: "[") ? "an array" : "an object"
+            let mismatch = "Expected a value of type \(type.rawValue) in \(quoted(name)), but got \(found)"
+            switch error {
+            case .malformed: throw RowFault(mismatch)
+            case .advice(let advice): throw RowFault("\(mismatch). \(advice)")
+            case .ambiguous(let advice): throw RowFault("\(found) in \(quoted(name)) is ambiguous. \(advice)")
+            }
+        }
+    }
+
+    private static func truth(_ text: ByteSpan) -> Bool? {
+        let word = text.text
+        return word == "true" ? true : word == "false" ? false : truths[word.lowercased()]
+    }
+
+    /// - Parameter isTyped: whether the source has it as a number, so that no convention applies.
+    private func addNumber(_ text: ByteSpan, isTyped: Bool, to row: Row) throws(Problem) {
+        var amount = Amount(text)
+        if let found = amount.currency {
+            guard currency ?? found == found else { throw .advice("Earlier rows have another currency") }
+            currency = found
+        }
+        do {
+            try amount.write(to: row.bytes, decimal: isTyped ? .point : decimal, isInteger: type == .integer)
+        } catch {
+            guard case .malformed = error, !isTyped else { throw error }
+            let other: UInt8 = decimal == .comma ? .point : .comma
+            var again = Amount(text)
+            guard (try? again.write(to: ByteStore(), decimal: other, isInteger: type == .integer)) != nil else {
+                throw .malformed
+            }
+            throw .advice(
+                "If that is how the file writes numbers, set decimal: \"\(Unicode.Scalar(other))\""
+            )
+        }
+        row.endCell(.number)
+    }
+
+    private func addMoment(_ text: ByteSpan, of kind: Row.Kind, to row: Row) throws(Problem) {
+        let isTyped = kind == .date || kind == .dateTime || kind == .time
+        let moment: Moment
+        if let format, !isTyped {
+            moment = try format.read(text)
+        } else {
+            moment = try Moment(text)
+        }
+        switch (type, moment.date, moment.time) {
+        case (.date, let date?, let time):
+            // A sheet may show only the day of a cell that has a time. In a text, the time is meant.
+            guard isTyped || format != nil || time.map({ $0.secondOfDay == 0 && $0.nanosecond == 0 }) ?? true else {
+                throw .advice("Use the type datetime")
+            }
+            row.bytes.append(date)
+            row.endCell(.date)
+        case (.datetime, let date?, let time):
+            row.bytes.append(date)
+            row.bytes.append(UInt8(ascii: "T"))
+            if let time { row.bytes.append(time) } else { row.bytes.append("00:00:00") }
+            row.endCell(.dateTime)
+        case (.time, let date, let time?) where date == nil || format != nil:
+            row.bytes.append(time)
+            row.endCell(.time)
+        default: throw .malformed
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import FEEL
+import JSON
+package import JobKit
+package import JobSchema
+
+/// The fields that rows should have, with their types.
+package struct RowSchema {
+    /// Which cell of the rows with one layout belongs to which field.
+    struct Binding {
+        let input: Layout
+        /// The input's names, spelled as in the schema, and then the missing fields.
+        let output: Layout
+        /// The position of each column's field, if it has one.
+        let fields: [Int?]
+        let missing: [Int]
+    }
+
+    package static let argument = JobArgument(
+        "schema",
+        .map(
+            .object([
+                JobArgument(
+                    "type",
+                    .words(Field.ValueType.allCases.map(\.rawValue)),
+                    "Strings are converted; empty ones become null.",
+                    default: .string("string")
+                ),
+                JobArgument("required", .boolean, "Whether an empty value is an error.", default: .bool(false)),
+                JobArgument(
+                    "decimal",
+                    .words([".", ","]),
+                    "The decimal separator. Unless given it is a point, and `1,234` is ambiguous."
+                ).checkedOnlyAtRunTime,
+                JobArgument("format", .text, "For dates and times: a pattern like `dd/MM/yyyy HH:mm`, or `serial`."),
+                JobArgument("check", .expression, "A condition that the row must meet, unless the value is empty."),
+            ])
+        ),
+        "The fields to convert and check, by name."
+    )
+
+    let fields: [Field]
+
+    init(fields: [Field] = []) { self.fields = fields }
+
+    package init(_ with: JobArguments) throws {
+        let schema = try with.object("schema")
+        fields = try (schema?.members ?? []).compactMap { member in
+            try schema?.object(member.key).map { try Field(member.key, $0) }
+        }
+    }
+
+    /// A column with a field's exact name is that field. Otherwise case and surrounding blanks do not count.
+    func bind(_ layout: Layout) throws(RowFault) -> Binding {
+        var (names, missing) = (layout.names, [Int]())
+        var owners = names.map { name in fields.firstIndex { $0.name == name } }
+        var loose: [String] = []
+        for (position, field) in fields.enumerated() where !owners.contains(position) {
+            if loose.isEmpty { loose = layout.names.map(Layout.looseForm) }
+            let wanted = Layout.looseForm(of: field.name)
+            let columns = loose.indices.filter { owners[$0] == nil && loose[$0] == wanted }
+            guard columns.count <= 1 else {
+                let found = listed(columns.map { layout.names[$0] })
+                throw RowFault("The columns \(found) all match the field \(quoted(field.name)). Rename all but one")
+            }
+            if let column = columns.first {
+                (owners[column], names[column]) = (position, field.name)
+            } else {
+                missing.append(position)
+            }
+        }
+        let output = Layout(names + missing.map { fields[$0].name })
+        return Binding(input: layout, output: output, fields: owners, missing: missing)
+    }
+
+    /// Rejects a table of which no row could be right.
+    ///
+    /// - Parameter sheets: those of the workbook, if the table is in one.
+    func check(header: Layout, sheets: [String]) throws {
+        let missing: [Field]
+        do {
+            missing = try bind(header).missing.map { fields[$0] }
+        } catch {
+            throw JobFailure.badContent(error.text)
+        }
+        let needed = missing.count == fields.count ? missing : missing.filter(\.isRequired)
+        guard !needed.isEmpty else { return }
+        throw JobFailure(
+            "BAD_ROW",
+            "There is no column for \(listed(needed.map(\.name))); the header has \(listed(header.names)). "
+                + (sheets.count > 1 ? "Set 'sheet' to one of \(listed(sheets)), or correct " : "Correct ")
+                + "the schema or the file, which 'thalweg files inspect' describes",
+            isFinal: true
+        )
+    }
+}
+
+extension JobArguments {
+    func expression(_ name: String) throws -> FEELExpression? {
+        guard let text = try text(name) else { return nil }
+        do {
+            return try FEELExpression(String(text.trimmingPrefix("=")))
+        } catch {
+            throw JobFailure.invalid("'\(name)' is no FEEL: \(error)")
+        }
+    }
+}

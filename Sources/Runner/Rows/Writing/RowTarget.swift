@@ -1,0 +1,72 @@
+package import JSON
+package import JobKit
+
+/// Where rows go: into a file, a text or a list.
+package final class RowTarget {
+    private let writer: RowWriter?
+    private let draft: FileDraft?
+    /// Nil for UTF-8.
+    private let converter: TextConverter?
+    private var rows: [JSONValue] = []
+    private var size = 0
+
+    /// Collects a list.
+    package init() { (writer, draft, converter) = (nil, nil, nil) }
+
+    /// - Parameter draft: nil collects a text.
+    package convenience init(_ format: RowFormat, to draft: FileDraft?) throws {
+        var format = format
+        if draft?.target.name.lowercased().hasSuffix(".tsv") == true { format.delimiter = format.delimiter ?? 9 }
+        try self.init(format, to: draft, isForRejects: false)
+    }
+
+    init(_ format: RowFormat, to draft: FileDraft?, isForRejects: Bool) throws {
+        var sheet: SheetWriter?
+        if format.kind == .xlsx {
+            guard let draft else { throw JobFailure.invalid("The format xlsx needs a 'file'") }
+            sheet = try SheetWriter(draft, sheet: format.sheet?.scalarText ?? "Sheet1")
+        }
+        let isTextFile = draft != nil && sheet == nil
+        (self.draft, writer) = (draft, RowWriter(format, sheet: sheet, isForRejects: isForRejects))
+        converter = isTextFile && format.encoding != nil ? try TextConverter(format.encoding, isReading: false) : nil
+        // iconv begins UTF-16 with a mark by itself.
+        let isUTF8 = ["utf-8", "utf8"].contains(format.encoding?.lowercased() ?? "utf-8")
+        if format.hasByteOrderMark, isTextFile, isUTF8 { writer?.out.append(TextEncoding.utf8Mark) }
+    }
+
+    package func add(_ row: Row) throws {
+        guard let writer else {
+            rows.append(row.json)
+            size += rows[rows.count - 1].serialized().count
+            guard size <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
+            return
+        }
+        try writer.write(row)
+        guard writer.out.count >= FileSource.pieceBytes else { return }
+        if let draft { return try flush(writer.out, to: draft, isLast: false) }
+        guard writer.out.count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
+    }
+
+    private func flush(_ out: ByteStore, to draft: FileDraft, isLast: Bool) throws {
+        let bytes = Array(out.all)
+        out.count = 0
+        try draft.write(converter?.convert(bytes, isLast: isLast) ?? bytes)
+    }
+
+    /// - Returns: `rows`, `text`, or `path` and `bytes`.
+    package func finish(_ overwrite: Overwrite) throws -> JSONObject {
+        var result = JSONObject()
+        try writer?.close()
+        if let writer, let draft {
+            try flush(writer.out, to: draft, isLast: true)
+            let (place, size) = try draft.commit(overwrite)
+            result.set("path", .string(place.path))
+            result.set("bytes", .count(size))
+        } else if let writer {
+            result.set("text", .string(writer.out.all.text))
+        } else {
+            result.set("rows", .array(rows))
+        }
+        return result
+    }
+}
