@@ -299,11 +299,12 @@ let targets: [Target] = [
         "Runner/Jobs",
         named: "BuiltInJobs",
         uses: [
-            "CExpat", "CJobs", "CommandLineClient", "FEEL", "Hashing", "JobKit", "JobSchema", "JSON", "ProcessKit",
+            "CJobs", "CommandLineClient", "FEEL", "Hashing", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows",
             httpClient, nioCore, nioHTTP1, nioSSL,
         ]
     ),
     .library("Runner/JobSchema", uses: ["JSON"]),
+    .library("Runner/Rows", uses: ["CExpat", "FEEL", "JobKit", "JobSchema", "JSON"]),
     .library(
         "Runner/Runner",
         uses: [
@@ -313,7 +314,9 @@ let targets: [Target] = [
     ),
     .tests(
         "Runner/BuiltInJobsTests",
-        uses: ["BuiltInJobs", "Compression", "JobKit", "JobSchema", "JSON", "ProcessKit"],
+        uses: [
+            "BuiltInJobs", "Compression", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "Randomness", "Rows",
+        ],
         exclude: ["shop.py"]
     ),
 
@@ -372,8 +375,8 @@ let targets: [Target] = [
         named: "BundlesCommands",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "JSON", "ProcessesCommands",
-            argumentParser,
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "JobKit", "JSON",
+            "ProcessesCommands", "Rows", argumentParser,
         ]
     ),
     .library(
@@ -649,8 +652,8 @@ let targets: [Target] = [
         uses: [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
             "Checksum", "ClusterTransport", "Compression", "FEEL", "Health", "HTTPAPI", "Identifiers", "Identity",
-            "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "SQLite",
-            "StateMachine", "StateStore", "TestCatalogue", swiftProtobuf,
+            "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "Rows",
+            "SQLite", "StateMachine", "StateStore", "TestCatalogue", swiftProtobuf,
         ],
         exclude: ["Findings"]
     ),

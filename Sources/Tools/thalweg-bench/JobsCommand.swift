@@ -4,12 +4,12 @@ import ArgumentParser
 struct JobsCommand: ParsableCommand {
     /// What can be measured by itself.
     enum Part: String, CaseIterable, ExpressibleByArgument {
-        case shell, rows, burst, idle
+        case shell, rows, transform, burst, idle
     }
 
     static let configuration = CommandConfiguration(
         commandName: "jobs",
-        abstract: "Shell jobs on three nodes, a loop over rows, schedules that are due at once, and idle ones.",
+        abstract: "Shell jobs, a loop over rows, a transform beside Miller, and due and idle schedules.",
         discussion: """
             EXAMPLES
               thalweg-bench jobs --json result.json
@@ -31,6 +31,7 @@ struct JobsCommand: ParsableCommand {
                 switch part {
                 case .shell: try jobs.shell(&report)
                 case .rows: try jobs.rows(&report)
+                case .transform: try jobs.transform(&report)
                 case .burst: try schedules.burst(&report)
                 case .idle: try schedules.idle(&report)
                 }

@@ -11,7 +11,7 @@ struct JobsMeasurement {
     /// Deploys a bundle of these steps and runs it. It ends only if all its jobs have succeeded.
     ///
     /// - Returns: seconds.
-    private static func run(_ steps: String, _ client: SequentialClient) throws -> Double {
+    static func run(_ steps: String, _ client: SequentialClient) throws -> Double {
         let bundle = Array("name: measured\nsteps: [\(steps)]".utf8)
         let deployed = try client.json(client.requests.deployment(fileName: "measured.bundle.yaml", model: bundle))
         let key = deployed["deployments"].arrayValue?.first?["processDefinition"].text("processDefinitionKey") ?? ""
@@ -89,13 +89,13 @@ struct JobsMeasurement {
         for measurement in [few, many, flat] { report.add(measurement) }
     }
 
-    /// One job for each row of a file, on a new server.
-    private func loop(_ count: Int) throws -> Measurement {
+    /// Runs `body` with a new server, a runner, and the folder that the runner allows.
+    func withRunner<Value>(
+        _ body: (_ files: String, SequentialClient, _ node: pid_t, _ runner: pid_t) throws -> Value
+    ) throws -> Value {
         let path = self.folder.newPath("rows")
         try Files.makeFolder(path)
         let files = try Files.absolute(path)
-        let rows = (1...count).map { "\($0),an article with a name of some length,\($0 % 997).95\n" }
-        try Files.write(("sku,name,net\n" + rows.joined()).utf8, to: "\(files)/prices.csv")
         let server = try self.launcher.start(data: self.folder.newPath("data"))
         defer { server.stop() }
         let runner = try ChildProcess(
@@ -107,20 +107,29 @@ struct JobsMeasurement {
         let client = try SequentialClient(port: server.port)
         try server.awaitReadiness()
         _ = try Self.run("transform: {expression: '1'}", client)
-        let job = "transform: {expression: net * 1.19, variables: {net: =item.net}}"
-        let source = "{rowsOf: prices.csv, schema: {net: {type: number}}}"
-        let seconds = try Self.run("{each: \(source), concurrency: 32, steps: [\(job)]}", client)
-        var measurement = Measurement(
-            id: "jobs.rows.\(count)",
-            title: "A row with one job, of \(Unit.count.text(Double(count)))",
-            value: seconds / Double(count) * 1e6,
-            unit: .microseconds
-        )
-        for (name, process) in [("node", server.processID), ("runner", runner.identifier)] {
-            let bytes = ProcessFacts(processID: process).peakResidentBytes ?? 0
-            measurement.add("most memory of the \(name)", Double(bytes) / 1e6, .megabytes)
+        return try body(files, client, server.processID, runner.identifier)
+    }
+
+    /// One job for each row of a file, on a new server.
+    private func loop(_ count: Int) throws -> Measurement {
+        try self.withRunner { files, client, node, runner in
+            let rows = (1...count).map { "\($0),an article with a name of some length,\($0 % 997).95\n" }
+            try Files.write(("sku,name,net\n" + rows.joined()).utf8, to: "\(files)/prices.csv")
+            let job = "transform: {expression: net * 1.19, variables: {net: =item.net}}"
+            let source = "{rowsOf: prices.csv, schema: {net: {type: number}}}"
+            let seconds = try Self.run("{each: \(source), concurrency: 32, steps: [\(job)]}", client)
+            var measurement = Measurement(
+                id: "jobs.rows.\(count)",
+                title: "A row with one job, of \(Unit.count.text(Double(count)))",
+                value: seconds / Double(count) * 1e6,
+                unit: .microseconds
+            )
+            for (name, process) in [("node", node), ("runner", runner)] {
+                let bytes = ProcessFacts(processID: process).peakResidentBytes ?? 0
+                measurement.add("most memory of the \(name)", Double(bytes) / 1e6, .megabytes)
+            }
+            return measurement
         }
-        return measurement
     }
 }
 
