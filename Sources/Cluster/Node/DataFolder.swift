@@ -13,6 +13,7 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 ///
 /// ```
 /// format           version of the layout
+/// feature-level    once it has risen: see `FolderLevel`
 /// identity         cluster, node and folder
 /// cluster          only in a cluster: see `ClusterSettings`
 /// peers            only in a cluster: see `PeerDirectories`
@@ -28,7 +29,7 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 /// objects/         the content of large objects
 /// ```
 package final class DataFolder: Sendable {
-    /// The layout this version writes. It reads this one only.
+    /// The format of a new folder. It becomes `FolderLevel.formatVersion` when the feature level rises.
     package static let formatVersion = 3
 
     /// The folder for files that are too many to sync at every start. Whoever writes one there makes it durable.
@@ -181,16 +182,16 @@ extension DataFolder {
         guard let version = Int(text), version > 0 else {
             throw DataFolderError("Expected a version number in '\(path)/format', but got '\(text.prefix(32))'")
         }
-        guard version <= formatVersion else {
+        guard version <= FolderLevel.formatVersion else {
             throw DataFolderError(
-                "Expected a data folder of format \(formatVersion), but '\(path)' has format \(version): "
-                    + "a newer version of Thalweg wrote it; start that version, or give another folder with --data"
+                "The data folder '\(path)' has format \(version), which a newer version of Thalweg wrote. Start that "
+                    + "version, or give another folder with --data."
             )
         }
-        guard version == formatVersion else {
+        guard version >= formatVersion else {
             throw DataFolderError(
-                "Expected a data folder of format \(formatVersion), but '\(path)' has format \(version): "
-                    + "an older version of Thalweg wrote it; start that version, or give another folder with --data"
+                "The data folder '\(path)' has format \(version), which an older version of Thalweg wrote. "
+                    + (version == 1 ? "Run 'thalweg serve' on it once to import it." : "Start that version.")
             )
         }
     }

@@ -23,6 +23,8 @@ struct GroupConnections: Sendable {
     var repair: @Sendable (GroupRunner, StateRepair) -> Void
     /// The cluster's feature level, as this node's replica of group 0 has it.
     var clusterLevel: @Sendable () -> FeatureLevel
+    /// Makes the data folder say that a replica has reached this level. Blocks.
+    var noteLevel: @Sendable (FeatureLevel) throws -> Void
     /// A replica knows of another leader or of other members.
     var sightChanged: @Sendable () -> Void
     /// Tells a new leader when it has what group 0 has for it; nil for a node that is alone.

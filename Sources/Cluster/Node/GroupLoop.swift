@@ -48,6 +48,8 @@ final class GroupLoop: @unchecked Sendable {
     private let connections: GroupConnections
     private let clock: NodeClock
     private let logger: Logger
+    /// The feature level that the data folder is known to have.
+    private var notedLevel = FeatureLevel.first
     /// What was last said of the group to those who wait.
     private var known: (leader: NodeID?, members: ClusterConfiguration) = (nil, ClusterConfiguration())
     /// How often the state was found wrong, and replaced.
@@ -413,7 +415,14 @@ final class GroupLoop: @unchecked Sendable {
         for observer in observers { observer.observe(observed) }
     }
 
+    /// After a failure, such as a full disk, the next round tries again. The state refuses older releases meanwhile.
+    private func noteFeatureLevel() {
+        let level = replica.featureLevel
+        if level > notedLevel, (try? connections.noteLevel(level)) != nil { notedLevel = level }
+    }
+
     private func publish() {
+        noteFeatureLevel()
         notifyObservers()
         let (leader, members) = (replica.leader, replica.latestMembership.configuration)
         let isNews = leader != known.leader || members != known.members

@@ -28,6 +28,7 @@ struct GroupStarter {
     /// How many groups of instances the data folder was made with.
     var groupCount: Int
     var threads: GroupThreads
+    var progress: UpgradeProgress
 
     /// Files that a group has open at most while nobody searches it, and those that a node needs beside its groups.
     private static let filesPerGroup = 16
@@ -114,8 +115,9 @@ struct GroupStarter {
             generation: generation,
             connections: connections,
             threads: threads,
-            makeReplica: { [configuration, groupCount] in
-                let options = GroupStarter.stateOptions(groups: max(groupCount, Int(opened.group.rawValue)))
+            makeReplica: { [configuration, groupCount, progress] in
+                var options = GroupStarter.stateOptions(groups: max(groupCount, Int(opened.group.rawValue)))
+                options.progress = progress
                 let state = try states.open(generation, mayCreate: isNew, options: options)
                 if let founders {
                     try Founding.prepare(state, members: founders) { state in

@@ -3,6 +3,7 @@ import Logging
 import NIOPosix
 import RaftLog
 import ReplicaCore
+import StateMachine
 
 /// What everything else in a node stands on, before any thread runs.
 struct NodeBase: Sendable {
@@ -26,6 +27,7 @@ struct NodeBase: Sendable {
 
     /// - Parameter settings: nil for a node that is alone.
     init(_ configuration: NodeConfiguration, _ settings: ClusterSettings?, logger: Logger) throws {
+        _ = try FolderLevel(of: configuration.dataFolder, supported: configuration.catalogue.featureLevel)
         let folder = try DataFolder(path: configuration.dataFolder)
         let clock = NodeClock(ahead: configuration.clockAhead)
         let node = NodeID(folder.identity.nodeID)

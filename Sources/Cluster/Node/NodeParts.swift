@@ -50,7 +50,8 @@ struct NodeParts: Sendable {
             configuration: base.configuration,
             members: Self.founders(settings, folder),
             groupCount: base.formattedGroups,
-            threads: groups.threads
+            threads: groups.threads,
+            progress: UpgradeProgress { logger.notice("\($0)") }
         )
         // Before anything is executed: what is due already may be what ended the process.
         base.crashFile.watchSignals()
@@ -66,7 +67,7 @@ struct NodeParts: Sendable {
         let ahead = base.configuration.clockAhead
         let timeWatch = TimeWatch(clock: base.clock, allowed: ahead, runners: groups.possible, logger: logger)
         let context = NodeContext(
-            commands: NodeCommands(groups: groups, node: base.node, clock: base.clock),
+            commands: NodeCommands(groups: groups, supportedLevel: base.configuration.catalogue.featureLevel, node: base.node, clock: base.clock),
             vitals: NodeVitals(certificates: settings?.certificates, clock: base.clock),
             base: base,
             files: files,
@@ -168,6 +169,7 @@ struct NodeParts: Sendable {
             tell: { cluster?.link.tell($2, of: $0, to: $1) },
             repair: { cluster?.repairer.begin($1, for: $0) },
             clusterLevel: { base.groups.clusterLevel },
+            noteLevel: { try FolderLevel($0, version: base.configuration.version).note(in: base.folder.path) },
             sightChanged: { base.reports?.hurry() },
             briefing: base.briefing,
             placement: base.groups.placement,

@@ -44,7 +44,7 @@ extension Replica {
     /// In ticks.
     private static var levelInterval: Int { 20 }
 
-    /// Up to which level this program knows all kinds of events.
+    /// Up to which level this program knows all declarations.
     package var supportedLevel: FeatureLevel { machine.catalogue.featureLevel }
 
     /// Which members keep the cluster from a level that this program supports, as far as this one has heard.
@@ -56,7 +56,9 @@ extension Replica {
     /// Called with every tick.
     func seeToFeatureLevel() {
         levelTick += 1
-        guard supportedLevel > featureLevel, levelTick % Self.levelInterval == 0, damage == nil else { return }
+        guard supportedLevel > featureLevel, damage == nil else { return }
+        // A single server has nobody to wait for, and refuses what is new until then.
+        guard levelTick % Self.levelInterval == 0 || raft.members.allMembers.count == 1 else { return }
         if group == GroupMachine.clusterGroup {
             levels.note(supportedLevel, of: raft.id, tick: levelTick)
             let index = position.appliedIndex

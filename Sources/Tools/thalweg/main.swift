@@ -39,6 +39,12 @@ if Thalweg.isServing {
     NIOSingletons.unsafeTryInstallSingletonPosixEventLoopGroupAsConcurrencyGlobalExecutor()
 } else {
     let logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
-    ServerProduct.register(version: ThalwegVersion.current, logger: logger) { .installed }
+    ServerProduct.register(
+        version: ThalwegVersion.current,
+        logger: logger,
+        installation: { .installed },
+        nextRelease: { .nextRelease },
+        importReport: { _ in nil }
+    )
 }
 await ClientCommands.main(Thalweg.self)

@@ -12,7 +12,7 @@ import Testing
 
     @Test func `no statement looks through a table or sorts`() throws {
         let state = try SQLiteState.inMemory()
-        let archive = try ArchiveStatements(state.database)
+        let archive = try ArchiveStatements(state.database, state.schema)
         let noteFinished = try state.writer.finished.prepared()
         let statements =
             archive.removals + archive.leftovers + [state.finished, archive.hasLeftovers, noteFinished]

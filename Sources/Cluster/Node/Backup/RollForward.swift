@@ -47,10 +47,10 @@ struct RollForward {
         self.progress = progress
         time = backup.manifest.time
         for snapshot in try backup.manifest.snapshots.map({ try SnapshotManifest(encoded: $0) }) {
-            guard snapshot.schemaLevel == installation.schema.level else {
+            guard (Schema.firstLevel...installation.schema.level).contains(snapshot.schemaLevel) else {
                 throw NodeFailure(
-                    "Expected a backup of schema level \(installation.schema.level), but got level \(snapshot.schemaLevel); "
-                        + "restore it with Thalweg \(backup.manifest.version), which took it"
+                    "This version cannot read a backup of schema level \(snapshot.schemaLevel); restore it with "
+                        + "Thalweg \(backup.manifest.version), which took it"
                 )
             }
             progress("copying and checking group \(snapshot.group), \(snapshot.totalBytes >> 20) MiB")

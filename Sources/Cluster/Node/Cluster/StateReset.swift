@@ -66,6 +66,7 @@ package struct StateReset {
                     + "copy of the state. Restore a backup"
             )
         }
+        _ = try FolderLevel(of: dataFolder, supported: installation.catalogue.featureLevel)
         let folder = try DataFolder(path: dataFolder)
         let log = try openLog(folder, settings)
         defer { log.close() }

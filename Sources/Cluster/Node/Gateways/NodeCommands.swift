@@ -7,18 +7,27 @@ package import StateMachine
 /// Takes commands of clients.
 package struct NodeCommands: CommandGateway {
     private let groups: NodeGroups
+    private let supportedLevel: FeatureLevel
     private let spread: SpreadCommands
 
-    init(groups: NodeGroups, node: NodeID, clock: NodeClock) {
+    init(groups: NodeGroups, supportedLevel: FeatureLevel, node: NodeID, clock: NodeClock) {
         self.groups = groups
+        self.supportedLevel = supportedLevel
         spread = SpreadCommands(groups: groups, node: node, clock: clock)
     }
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
         // Said at once and by any node: nothing is sent or executed first.
-        if let refusal = command.content.sizeRefusal { return .answered(.rejected(refusal)) }
+        if let refusal = command.content.sizeRefusal ?? levelRefusal(of: command) { return .answered(.rejected(refusal)) }
         // Where all instances are in one group, every command names its group.
         guard groups.placement.visibleCount > 1 else { return await spread.ask(command.group, command, options) }
         return await spread.submit(command, options: options)
+    }
+
+    /// A leader that runs the previous release could not even read such a command.
+    private func levelRefusal(of command: Command) -> Rejection? {
+        guard supportedLevel > .first else { return nil }
+        let level = groups.clusterLevel
+        return level < supportedLevel ? command.refusal(at: level) : nil
     }
 }

@@ -111,7 +111,7 @@ struct PlacedQueries: Sendable {
             }
             var full = writer
             full.write(false)
-            try await readHere(query, in: runner, consistency).write(to: &full)
+            query.trimmed(try await readHere(query, in: runner, consistency)).write(to: &full)
             if full.bytes.count <= Self.byteLimit { return full.bytes }
             throw QueryError(
                 .invalid,

@@ -10,14 +10,30 @@ package struct ServerProduct: Sendable {
     package let version: String
     package let logger: Logger
     package let installation: @Sendable () -> Installation
+    /// For drills: what `--act-as-next-release` runs.
+    let nextRelease: @Sendable () -> Installation
+    /// What `upgrade check` says of a folder of format 1, which is imported; nil for any other folder.
+    let importReport: @Sendable (_ folder: String) throws -> UpgradeReport?
 
     package static var current: ServerProduct {
         guard let product = registered.withLock({ $0 }) else { preconditionFailure("Call ServerProduct.register.") }
         return product
     }
 
-    package static func register(version: String, logger: Logger, installation: @escaping @Sendable () -> Installation)
-    {
-        registered.withLock { $0 = ServerProduct(version: version, logger: logger, installation: installation) }
+    package static func register(
+        version: String,
+        logger: Logger,
+        installation: @escaping @Sendable () -> Installation,
+        nextRelease: @escaping @Sendable () -> Installation,
+        importReport: @escaping @Sendable (String) throws -> UpgradeReport?
+    ) {
+        let product = ServerProduct(
+            version: version,
+            logger: logger,
+            installation: installation,
+            nextRelease: nextRelease,
+            importReport: importReport
+        )
+        registered.withLock { $0 = product }
     }
 }

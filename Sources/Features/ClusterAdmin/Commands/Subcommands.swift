@@ -3,6 +3,7 @@ package import CommandLineClient
 package var clusterAdminCommands: Subcommands {
     [
         .cluster: [StatusCommand.self, ClusterCommand.self, LogCommand.self, QuarantineCommand.self],
+        .data: [UpgradeCommand.self],
         .security: [CertificatesCommand.self],
     ]
 }

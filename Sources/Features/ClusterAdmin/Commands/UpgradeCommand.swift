@@ -1,0 +1,61 @@
+import ArgumentParser
+import CommandLineClient
+import Node
+import StateMachine
+import StateStore
+
+struct UpgradeCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "upgrade",
+        abstract: "Check a data folder before an upgrade.",
+        discussion: """
+            Example:
+              thalweg upgrade check --data /var/lib/thalweg/data
+            """,
+        subcommands: [UpgradeCheckCommand.self]
+    )
+}
+
+struct UpgradeCheckCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check",
+        abstract: "Show what this version would change in a data folder.",
+        discussion: """
+            Run it with the new binary, as the user that owns the folder. It changes nothing, and the server may be \
+            running. It exits with 1 if this version cannot open the folder or there is too little free space.
+
+            Examples:
+              thalweg upgrade check --data /var/lib/thalweg/data
+              thalweg upgrade check --data /var/lib/thalweg/data --json
+            """
+    )
+
+    @Option(help: ArgumentHelp("The server's data folder.", valueName: "folder"), completion: .directory)
+    var data = "./thalweg-data"
+
+    @Flag(name: .customLong("json"), help: "Print JSON for programs instead of text for people.")
+    var isJSON = false
+
+    @Flag(help: .private)
+    var actAsNextRelease = false
+
+    func run() throws {
+        try ClientCommands.readingFiles(isJSON: isJSON) {
+            let report: UpgradeReport
+            do { report = try makeReport() } catch { throw ClientFailure.refused("\(error)") }
+            for line in isJSON ? [report.json] : report.lines { try Console.line(line) }
+            guard report.hasRoom else {
+                throw ClientFailure.refused("There is not enough free space for '\(data)'. Free some before you upgrade.")
+            }
+        }
+    }
+
+    private func makeReport() throws -> UpgradeReport {
+        let product = ServerProduct.current
+        let schema = (actAsNextRelease ? product.nextRelease() : product.installation()).schema
+        var report = try product.importReport(data) ?? UpgradeReport(FolderSurvey(data, schema: schema), schema.catalogue)
+        report.supportedLevel = schema.catalogue.featureLevel.rawValue
+        report.freeBytes = FolderSurvey.freeBytes(at: data)
+        return report
+    }
+}
