@@ -68,7 +68,7 @@ private struct DoNothing: CommandKind, FieldCoded {
         Module(
             "notes",
             eventNumbers: 9_000...9_000,
-            records: [Note.self],
+            records: [Note.self, ProcessInstanceRecord.self],
             events: [NotesWritten<Note>.self],
             commands: [WriteNote.self, DoNothing.self],
             migrations: [
@@ -157,7 +157,6 @@ private struct DoNothing: CommandKind, FieldCoded {
         #expect(try [run(.scheduled(raise)), run(.scheduled(raise))] == [2, 0])
 
         for content in newer { try submit(content) }
-        try state.commit(Sample.position(1))
         #expect(try state.rows(Note.self).scan(limit: 9).map(\.author) == ["unknown", "ada", "system"])
     }
 
