@@ -399,7 +399,7 @@ let targets: [Target] = [
         .cold,
         uses: [
             "ClusterCertificates", "CommandLineClient", "Gateway", "JSON", "Node", "ProcessKit", "StateMachine",
-            argumentParser, logging, subprocess, systemPackage,
+            "StateStore", argumentParser, logging, subprocess, systemPackage,
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
@@ -581,7 +581,7 @@ let targets: [Target] = [
         "Tools/InstalledFeatures",
         uses: [
             "AlarmsFeature", "BackupFeature", "BundlesFeature", "ClusterAdminFeature", "FeatureKit", "FleetFeature",
-            "IdentityFeature", "Node", "ObjectsFeature", "ProcessesFeature", "Records", "RunnersFeature",
+            "Identifiers", "IdentityFeature", "Node", "ObjectsFeature", "ProcessesFeature", "Records", "RunnersFeature",
             "SchedulesFeature", "StateMachine",
         ]
     ),

@@ -24,7 +24,10 @@ package struct FolderLevel: Hashable, Sendable {
     package init(of folder: String, supported: FeatureLevel) throws {
         let words = DataFolder.readText("\(folder)/\(Self.fileName)")?.split(separator: " ") ?? []
         // The states have the level too, and refuse by themselves: a file that cannot be read is written again.
-        self.init(FeatureLevel(words.first.flatMap { UInt32($0) } ?? 1), version: words.dropFirst().first.map(String.init))
+        self.init(
+            FeatureLevel(words.first.flatMap { UInt32($0) } ?? 1),
+            version: words.dropFirst().first.map(String.init)
+        )
         guard level > supported else { return }
         throw DataFolderError(
             "The data folder '\(folder)' was upgraded by a newer version of Thalweg (\(version ?? "unknown")): it is "

@@ -67,7 +67,12 @@ struct NodeParts: Sendable {
         let ahead = base.configuration.clockAhead
         let timeWatch = TimeWatch(clock: base.clock, allowed: ahead, runners: groups.possible, logger: logger)
         let context = NodeContext(
-            commands: NodeCommands(groups: groups, supportedLevel: base.configuration.catalogue.featureLevel, node: base.node, clock: base.clock),
+            commands: NodeCommands(
+                groups: groups,
+                supportedLevel: base.configuration.catalogue.featureLevel,
+                node: base.node,
+                clock: base.clock
+            ),
             vitals: NodeVitals(certificates: settings?.certificates, clock: base.clock),
             base: base,
             files: files,

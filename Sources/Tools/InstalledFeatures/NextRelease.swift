@@ -52,5 +52,7 @@ private struct NextRelease: NodeFeature {
 
 extension Installation {
     /// For drills: supports one feature level more than this release does.
-    package static let nextRelease: Installation = Installation(installedFeatures.map { $0 as any NodeFeature } + [NextRelease()])
+    package static let nextRelease: Installation = Installation(
+        installedFeatures.map { $0 as any NodeFeature } + [NextRelease()]
+    )
 }

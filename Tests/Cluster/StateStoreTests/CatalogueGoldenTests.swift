@@ -1,14 +1,15 @@
 import Foundation
-import TestCatalogue
 import StateMachine
 import StateStore
+import TestCatalogue
 import Testing
 
 /// What is stored or sent by number may only grow.
 @Suite struct CatalogueGoldenTests {
     /// The feature level of the last release. Raise it after a release that has a higher one.
     private static let releasedLevel = 1
-    private static let head = "# Only grows. After an addition, run CatalogueGoldenTests with THALWEG_REWRITE_GOLDEN=1.\n"
+    private static let head =
+        "# Only grows. After an addition, run CatalogueGoldenTests with THALWEG_REWRITE_GOLDEN=1.\n"
 
     @Test func `the installed catalogue differs from the golden list by nothing but additions`() throws {
         let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden/catalogue.txt")

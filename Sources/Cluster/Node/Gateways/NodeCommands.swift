@@ -18,7 +18,9 @@ package struct NodeCommands: CommandGateway {
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
         // Said at once and by any node: nothing is sent or executed first.
-        if let refusal = command.content.sizeRefusal ?? levelRefusal(of: command) { return .answered(.rejected(refusal)) }
+        if let refusal = command.content.sizeRefusal ?? levelRefusal(of: command) {
+            return .answered(.rejected(refusal))
+        }
         // Where all instances are in one group, every command names its group.
         guard groups.placement.visibleCount > 1 else { return await spread.ask(command.group, command, options) }
         return await spread.submit(command, options: options)

@@ -45,7 +45,9 @@ struct UpgradeCheckCommand: ParsableCommand {
             do { report = try makeReport() } catch { throw ClientFailure.refused("\(error)") }
             for line in isJSON ? [report.json] : report.lines { try Console.line(line) }
             guard report.hasRoom else {
-                throw ClientFailure.refused("There is not enough free space for '\(data)'. Free some before you upgrade.")
+                throw ClientFailure.refused(
+                    "There is not enough free space for '\(data)'. Free some before you upgrade."
+                )
             }
         }
     }
@@ -53,7 +55,8 @@ struct UpgradeCheckCommand: ParsableCommand {
     private func makeReport() throws -> UpgradeReport {
         let product = ServerProduct.current
         let schema = (actAsNextRelease ? product.nextRelease() : product.installation()).schema
-        var report = try product.importReport(data) ?? UpgradeReport(FolderSurvey(data, schema: schema), schema.catalogue)
+        var report =
+            try product.importReport(data) ?? UpgradeReport(FolderSurvey(data, schema: schema), schema.catalogue)
         report.supportedLevel = schema.catalogue.featureLevel.rawValue
         report.freeBytes = FolderSurvey.freeBytes(at: data)
         return report

@@ -29,7 +29,11 @@ package struct UpgradeReport {
         for step in survey.plans.flatMap(\.plan.steps) {
             neededBytes += step.byteCount
             guard seen.insert(step.subject).inserted else { continue }
-            if step.isAtStart { atStart.append("add \(step.subject)") } else { whenLevelRises.append("add \(step.subject)") }
+            if step.isAtStart {
+                atStart.append("add \(step.subject)")
+            } else {
+                whenLevelRises.append("add \(step.subject)")
+            }
         }
         whenLevelRises += catalogue.migrations.filter { $0.level > level }.map(\.summary)
     }
