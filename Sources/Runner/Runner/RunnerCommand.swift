@@ -1,7 +1,7 @@
 package import ArgumentParser
 import BuiltInJobs
 import JobSchema
-import Node
+import TimeZones
 
 /// Does built-in jobs, as a client of any cluster.
 package struct RunnerCommand: AsyncParsableCommand {

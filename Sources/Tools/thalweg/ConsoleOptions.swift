@@ -1,5 +1,5 @@
 import ArgumentParser
-import Fleet
+import FleetFeature
 import HTTPAPI
 
 /// What the console shows of this cluster.

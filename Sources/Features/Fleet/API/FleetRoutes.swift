@@ -1,4 +1,3 @@
-import Fleet
 import Gateway
 import HTTPAPI
 import JSON

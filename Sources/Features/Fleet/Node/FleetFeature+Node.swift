@@ -1,5 +1,4 @@
 import ArgumentParser
-import Fleet
 import Foundation
 import Gateway
 package import Node

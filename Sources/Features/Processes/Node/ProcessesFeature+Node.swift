@@ -1,3 +1,4 @@
+import TimeZones
 import ArgumentParser
 import Gateway
 package import Node
