@@ -157,6 +157,7 @@ let targets: [Target] = [
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
     .library("Base/StorageFiles", .hot, uses: ["CFileIdentity"]),
     .library("Base/Suggestions"),
+    .library("Base/TimeZones", uses: ["FEEL"]),
     .library("Base/Waiting", .hot),
     .tests("Base/FEELTests", uses: ["FEEL", "Randomness"]),
     .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),
@@ -180,7 +181,7 @@ let targets: [Target] = [
     .library(
         "Cluster/Node",
         uses: [
-            "BackupCore", "ClusterCertificates", "ClusterTransport", "Comparison", "FEEL", "Gateway", "Identifiers",
+            "BackupCore", "ClusterCertificates", "ClusterTransport", "Comparison", "Gateway", "Identifiers",
             "InstanceRecords", "JSON", "Outcomes", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite",
             "StateMachine", "StateStore", "Waiting", logging, nioPosix,
         ]
@@ -308,7 +309,7 @@ let targets: [Target] = [
     .library(
         "Runner/Runner",
         uses: [
-            "BuiltInJobs", "CommandLineClient", "FEEL", "JobKit", "JobSchema", "JSON", "Node", "ProcessKit",
+            "BuiltInJobs", "CommandLineClient", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "TimeZones",
             argumentParser, nioSSL,
         ]
     ),
@@ -342,7 +343,7 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "JSON", argumentParser]
     ),
-    .clang("Features/Alarms/Console", named: "CAlarmsConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
+    .clang("Features/Alarms/Console", named: "CAlarmsConsole", exclude: ["assets"]),
     .library("Features/Alarms/Health", uses: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"]),
     .library("Features/Alarms/Model", named: "Alarms", uses: ["Identifiers", "Records", "StateMachine"]),
     .library(
@@ -402,18 +403,17 @@ let targets: [Target] = [
             "StateStore", argumentParser, logging, subprocess, systemPackage,
         ]
     ),
-    .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
+    .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", exclude: ["assets"]),
     .library("Features/FeatureKit", uses: ["CommandLineClient", "Console", "HTTPAPI", "Node"]),
     .library(
         "Features/Fleet",
         named: "FleetFeature",
         uses: [
-            "CFleetConsole", "Console", "FeatureKit", "Fleet", "Gateway", "HTTPAPI", "JSON", "Node", "StateMachine",
-            argumentParser, nioHTTP1,
+            "CFleetConsole", "Console", "FeatureKit", "Gateway", "HTTPAPI", "JSON", "Node", "StateMachine",
+            argumentParser, httpClient, nioCore, nioHTTP1, nioSSL,
         ]
     ),
-    .clang("Features/Fleet/Console", named: "CFleetConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
-    .library("Features/Fleet/Model", named: "Fleet", uses: ["JSON", httpClient, nioCore, nioHTTP1, nioSSL]),
+    .clang("Features/Fleet/Console", named: "CFleetConsole", exclude: ["assets"]),
     .library(
         "Features/Identity",
         named: "IdentityFeature",
@@ -429,7 +429,7 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "JSON", argumentParser]
     ),
-    .clang("Features/Identity/Console", named: "CIdentityConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
+    .clang("Features/Identity/Console", named: "CIdentityConsole", exclude: ["assets"]),
     .library(
         "Features/Identity/Model",
         named: "Identity",
@@ -462,7 +462,7 @@ let targets: [Target] = [
             "BackupCore", "BPMNModel", "BPMNParsing", "BundlesFeature", "ClusterTransport", "CommandLineClient",
             "Console", "CProcessesConsole", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node",
             "Outcomes", "ProcessEngine", "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore",
-            "StateMachine", "StateStore", argumentParser, nioHTTP1, nioPosix,
+            "StateMachine", "StateStore", "TimeZones", argumentParser, nioHTTP1, nioPosix,
         ]
     ),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "CExpat", "FEEL"]),
@@ -475,7 +475,7 @@ let targets: [Target] = [
             subprocess, systemPackage,
         ]
     ),
-    .clang("Features/Processes/Console", named: "CProcessesConsole", uses: ["CConsoleSite"], exclude: ["assets"]),
+    .clang("Features/Processes/Console", named: "CProcessesConsole", exclude: ["assets"]),
     .library(
         "Features/Processes/Model",
         named: "ProcessEngine",
@@ -589,9 +589,9 @@ let targets: [Target] = [
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
-            "Drills", "FeatureKit", "Fleet", "FleetFeature", "Gateway", "HTTPAPI", "IdentityFeature",
-            "InstalledFeatures", "Node", "ObjectsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
-            "SchedulesFeature", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+            "Drills", "FeatureKit", "FleetFeature", "Gateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures",
+            "Node", "ObjectsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature",
+            argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
         ]
     ),
     .program(

@@ -1,15 +1,8 @@
 import Foundation
 import Testing
 
-/// What docs/internals/adding.md says about the files that a feature takes.
+/// What docs/internals/adding.md says about the files that an addition touches.
 @Suite struct AddingTests {
-    /// Names by which a file knows BPMN signals.
-    private static let names = [
-        "SignalEvent", "SignalRecord", "SignalSubscription", "SignalDefinition", "SignalRoutes", "SignalCommand",
-        "SignalBroadcast", "SignalReached", "SignalDelivered", "BroadcastSignal", "broadcastSignal",
-        "signalsBroadcast", "signalMissing", "signalDuplicate", "case .signal(let", "+ signals",
-    ]
-
     /// The names of files in a column of the table below a heading.
     private static func quotedFiles(in column: Int, below heading: String) throws -> Set<String> {
         let path = Project.root.appending(path: "docs/internals/adding.md")
@@ -37,10 +30,26 @@ import Testing
         #expect(try Self.files(naming: ["manualTask"]) == quoted)
     }
 
-    @Test func `a whole feature is in the files that are quoted for it, and in no other`() throws {
-        let quoted = try Self.quotedFiles(in: 0, below: "## A whole feature")
+    @Test func `outside its own folder, a kind of job is named only in the list of jobs`() throws {
+        let files = try Project.files(in: "Sources")
+        let kinds = files.flatMap { file in
+            file.lines.filter { $0.hasSuffix(": BuiltInJob {") }
+                .map { (name: $0.prefix { $0 != ":" }.split(separator: " ").last ?? "", path: file.path) }
+        }
+        #expect(kinds.count >= 9)
+        for kind in kinds {
+            let folder = kind.path.split(separator: "/").prefix(4).joined(separator: "/")
+            let others = files.filter { file in
+                file.layer != "TestKits" && !file.path.hasPrefix("\(folder)/")
+                    && file.lines.contains { $0.contains(" \(kind.name).self") }
+            }
+            #expect(others.map(\.path) == ["Sources/Runner/Jobs/BuiltInJobs.swift"], "\(kind.name)")
+        }
+    }
 
-        #expect(quoted.count == 22)
-        #expect(try Self.files(naming: Self.names) == quoted)
+    @Test func `a feature is instantiated only in the list of features`() throws {
+        let features = try Project.targets().filter { $0.layer == "Features" && $0.name.hasSuffix("Feature") }
+
+        #expect(try Self.files(naming: features.map { " \($0.name)()" }) == ["InstalledFeatures.swift"])
     }
 }

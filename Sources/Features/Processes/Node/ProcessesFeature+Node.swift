@@ -1,9 +1,9 @@
-import TimeZones
 import ArgumentParser
 import Gateway
 package import Node
 import ProcessEngine
 package import StateMachine
+import TimeZones
 
 extension ProcessesFeature {
     package var coordinator: (any GroupCoordinator)? { EngineCoordinator() }
