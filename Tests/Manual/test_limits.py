@@ -8,8 +8,9 @@ from reference_support import constant, page, request, rows, server
 PAGE = "reference/limits.md"
 UNITS = {"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 0.001, "s": 1, "h": 3600}
 DEPLOYMENT = "Deployment, after its bundles are compiled"
-BODY = "Request body, except for objects"
+BODY = "Body of a deployment"
 CONSTANTS = {
+    "JSON body": "HTTPAPIConfiguration.bodyBytes",
     BODY: "RequestSize.byteLimit",
     DEPLOYMENT: "RequestSize.byteLimit",
     "Files in a deployment": "DeploymentRoutes.resourceLimit",

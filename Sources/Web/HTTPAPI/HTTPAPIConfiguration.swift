@@ -6,7 +6,9 @@ package struct HTTPAPIConfiguration: Sendable {
     /// Bounds for what clients may send and for how long they may wait.
     package struct Limits: Hashable, Sendable {
         /// Size of a body in bytes; a larger one is answered with 413.
-        package var bodyBytes = RequestSize.byteLimit
+        package var bodyBytes = 4 << 20
+        /// The same for a deployment, whose files are stored as they are and must fit into one log entry.
+        package var deploymentBytes = RequestSize.byteLimit
         /// Arrays and objects that may be open at once in a JSON body.
         package var jsonDepth = 128
         /// Size of all header fields of a request in bytes.

@@ -24,14 +24,25 @@ import Testing
             let limit = Int(try #require(settings["deployment"].integer("maxRequestSize")))
             let message = #"{"name":"large","timeToLive":60000,"correlationKey":"@"}"#
 
+            #expect(try await server.send(Self.post("/v2/messages/publication", message, bytes: limit)).status == 200)
             for (bytes, status) in [(limit, 200), (limit + 1, 413)] {
                 for request in [
                     Self.deployment(bytes: bytes, files: 1), Self.deployment(bytes: bytes, files: 500),
-                    Self.post("/v2/messages/publication", message, bytes: bytes),
                 ] {
                     let reply = try await server.send(request)
                     #expect(request.body.count == bytes && reply.status == status, "\(request.path): \(reply)")
                 }
+            }
+        }
+    }
+
+    @Test func `a JSON body of 4 MiB is accepted, and one byte more is not`() async throws {
+        try await TestServer.with { server in
+            try await server.start()
+
+            for (bytes, status) in [(4 << 20, 200), ((4 << 20) + 1, 413)] {
+                let body = #"{"name":"m"}"# + String(repeating: " ", count: bytes - 12)
+                #expect(try await server.send(.post("/v2/messages/publication", body)).status == status)
             }
         }
     }

@@ -202,7 +202,7 @@ enum ClusterRoutes {
         writer.key("deployment")
         writer.beginObject()
         writer.member("isMultiTenancyEnabled", call.backend.gate?.hasTenants ?? false)
-        writer.member("maxRequestSize", call.limits.bodyBytes)
+        writer.member("maxRequestSize", call.limits.deploymentBytes)
         writer.endObject()
         writer.key("authentication")
         writer.beginObject()

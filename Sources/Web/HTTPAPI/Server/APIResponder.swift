@@ -47,7 +47,7 @@ final class APIResponder: Sendable {
             path: path,
             query: query,
             match: match,
-            bodyLimit: limits.bodyBytes,
+            bodyLimit: use == .multipart ? limits.deploymentBytes : limits.bodyBytes,
             keepsBody: use != .ignored,
             mayStream: use == .stream
         )
