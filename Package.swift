@@ -239,9 +239,9 @@ let targets: [Target] = [
     .tests(
         "Cluster/StateStoreTests",
         uses: [
-            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "JSON", "Objects",
-            "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite",
-            "StateMachine", "StateStore", "TestCatalogue",
+            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "InstalledFeatures", "JSON",
+            "Node", "Objects", "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules",
+            "SimulatedDisk", "SQLite", "StateMachine", "StateStore", "TestCatalogue",
         ],
         exclude: ["Golden"]
     ),

@@ -9,8 +9,8 @@ import Schedules
 package import StateMachine
 
 extension Catalogue {
-    /// The product's modules, for tests and simulations that need no node and no web layer. A test compares them with
-    /// those of `installedFeatures`.
+    /// The modules that tests and simulations run without a node and a web layer, in the order of `installedFeatures`.
+    /// A new module belongs here only if they use it.
     package static let installed = Catalogue([
         .processEngine, .clusterState, .alarms, .identity, .runners, .schedules, .objects,
     ])

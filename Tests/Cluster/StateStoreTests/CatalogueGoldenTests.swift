@@ -1,7 +1,8 @@
 import Foundation
+import InstalledFeatures
+import Node
 import StateMachine
 import StateStore
-import TestCatalogue
 import Testing
 
 /// What is stored or sent by number may only grow.
@@ -14,7 +15,7 @@ import Testing
     @Test func `the installed catalogue differs from the golden list by nothing but additions`() throws {
         let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden/catalogue.txt")
         let golden = CatalogueListing(text: try String(contentsOf: file, encoding: .utf8))
-        let now = CatalogueListing(.installed)
+        let now = CatalogueListing(Installation.installed.catalogue)
 
         let breaks = now.breaks(from: golden, released: Self.releasedLevel)
         try #require(breaks == [], "See docs/internals/compatibility.md")

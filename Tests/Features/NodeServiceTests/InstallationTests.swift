@@ -6,8 +6,10 @@ import TestCatalogue
 import Testing
 
 @Suite struct InstallationTests {
-    @Test func `tests and simulations run the modules of the installed features, in the same order`() {
-        #expect(Schema.installed.catalogue.modules.map(\.name) == Installation.installed.catalogue.modules.map(\.name))
+    @Test func `tests and simulations run modules of the installed features, in the same order`() {
+        let tested = Schema.installed.catalogue.modules.map(\.name)
+
+        #expect(tested == Installation.installed.catalogue.modules.map(\.name).filter(tested.contains))
     }
 
     @Test func `the next release of drills supports one more feature level`() {
