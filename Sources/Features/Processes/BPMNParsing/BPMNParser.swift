@@ -21,11 +21,13 @@ package struct BPMNParser {
     /// - Parameters:
     ///   - bytes: the file as it was saved, in UTF-8, UTF-16 or a single-byte encoding (`SingleByteEncoding`).
     ///   - resourceName: the file's name, for findings only.
+    ///   - isDeployed: accepts linked forms and secrets, which an earlier release deployed and ignored.
     /// - Throws: everything that is wrong with the file; broken XML ends at its first wrong place.
     package static func parse(
         _ bytes: [UInt8],
         resourceName: String,
-        limits: BPMNLimits = .default
+        limits: BPMNLimits = .default,
+        isDeployed: Bool = false
     ) throws(BPMNError) -> BPMNResource {
         let tree: XMLTree
         do {
@@ -43,6 +45,7 @@ package struct BPMNParser {
             throw BPMNError(findings: [finding])
         }
         var builder = ModelBuilder(tree: tree, resourceName: resourceName, limits: limits)
+        builder.isDeployed = isDeployed
         let processes = builder.build()
         if let failure = builder.findings.error() { throw failure }
         return BPMNResource(name: resourceName, processes: processes)

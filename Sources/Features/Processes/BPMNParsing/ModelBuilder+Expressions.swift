@@ -44,7 +44,7 @@ extension ModelBuilder {
     private mutating func checkFEEL(_ source: String, named name: String, at node: Int, position: XMLPosition?) {
         do throws(FEELSyntaxError) {
             guard try FEELExpression(source).variableNames.contains("camunda"), Self.namesSecret(source) else { return }
-            self.reportUnsupported("a secret ('camunda.secrets') in", at: node)
+            if !self.isDeployed { self.reportUnsupported("a secret ('camunda.secrets') in", at: node) }
         } catch {
             // The equals sign belongs to the text, but not to the expression.
             let column = error.line == 1 ? error.column + 1 : error.column

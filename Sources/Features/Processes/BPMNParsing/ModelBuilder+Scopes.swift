@@ -100,7 +100,7 @@ extension ModelBuilder {
         self.readLoop(of: &context)
         if element.kind.isActivity { self.readQuantities(of: &context) }
         context.element.isForCompensation = self.flag("isForCompensation", of: node, default: false)
-        if row.kind != .userTask, let form = context.extensions[.formDefinition] {
+        if !self.isDeployed, row.kind != .userTask, let form = context.extensions[.formDefinition] {
             // A start form that is kept elsewhere is for whoever reads the model; the engine has nothing to do for it.
             let given = ["externalReference", "formId", "formKey"].filter {
                 self.tree.attribute($0, of: form)?.isEmpty == false

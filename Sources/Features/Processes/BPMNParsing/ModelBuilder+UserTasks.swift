@@ -75,7 +75,7 @@ extension ModelBuilder {
         let formKey = self.expression("formKey", of: node)
         task.externalFormReference = self.expression("externalReference", of: node)
         if self.tree.attribute("formId", of: node)?.isEmpty == false {
-            self.reportUnsupported("a linked form of", at: node)
+            if !self.isDeployed { self.reportUnsupported("a linked form of", at: node) }
             return nil
         }
         if case .literal(let text)? = formKey, text.hasPrefix("camunda-forms:") {

@@ -6,6 +6,8 @@ struct ModelBuilder {
     let tree: XMLTree
     let resourceName: String
     let limits: BPMNLimits
+    /// See `BPMNParser.parse`.
+    var isDeployed = false
     var findings: FindingCollector
     /// The XML nodes of what stands beside the processes (`message`, `error`, …), by name and id.
     private(set) var roots: [String: [String: Int]] = [:]

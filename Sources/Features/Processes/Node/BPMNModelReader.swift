@@ -13,8 +13,16 @@ struct BPMNModelReader: ModelReader {
                     + "other resources (DMN, forms) are not supported yet by this version"
             )
         }
+        return try parse(content, resourceName, isDeployed: false)
+    }
+
+    package func deployedModels(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
+        try parse(content, resourceName, isDeployed: true)
+    }
+
+    private func parse(_ content: [UInt8], _ name: String, isDeployed: Bool) throws(Rejection) -> [ProcessModel] {
         do {
-            return try BPMNParser.parse(content, resourceName: resourceName).processes
+            return try BPMNParser.parse(content, resourceName: name, isDeployed: isDeployed).processes
         } catch {
             throw Rejection(.invalidArgument, error.description)
         }

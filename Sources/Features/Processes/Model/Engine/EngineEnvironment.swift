@@ -5,6 +5,14 @@ package import FEEL
 package protocol ModelReader: Sendable {
     /// - Throws: a rejection that lists every fault of the file.
     func models(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel]
+    /// Reads a file that is deployed already, perhaps by a release that accepted more.
+    func deployedModels(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel]
+}
+
+extension ModelReader {
+    package func deployedModels(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
+        try models(in: content, resourceName: resourceName)
+    }
 }
 
 /// Bounds of what one command may do.
