@@ -1,0 +1,238 @@
+"""Lists the public interface of a binary: routes, fields, commands, flags, metrics, settings and job arguments.
+
+Record the interface of a new release, after adding it to `RELEASES` in servers.py:
+
+    python3 Tests/Upgrades/interface.py RELEASE BINARY
+
+The file `interface/RELEASE.txt` lists what that release added, in lines of `subject: name name ...`.
+"""
+
+import argparse
+import json
+import re
+import socket
+from collections import defaultdict
+from collections.abc import Iterator
+from pathlib import Path
+
+import workload
+from servers import RELEASES, SECRETS_KEY, Api, Installation, Json, installation
+
+FOLDER = Path(__file__).resolve().parent / "interface"
+# Pairs of a subject, such as `flags of thalweg serve`, and a name.
+Entries = set[tuple[str, str]]
+METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
+# Only the binary itself uses these, for its child processes.
+INTERNAL_COMMANDS = ("drill-worker", "drill-probe")
+INTERNAL_VARIABLES = re.compile("THALWEG_(BINARY|DRILL_|INHERITED_)")
+GENERAL_READS = [
+    *(f"/v2/{name}" for name in ("topology", "license", "authentication/me", "system/configuration")),
+    *(f"/thalweg/v1/cluster/{name}" for name in ("status", "members")),
+]
+
+
+def route(method: str, path: str) -> str:
+    """Names of path parameters are not part of the interface."""
+    return f"{method.upper()} " + re.sub(r"(?<=/)(\{\w*\}|\d+)(?=/|$)", "{}", path)
+
+
+def value_fields(value: Json, prefix: str = "") -> Iterator[str]:
+    if isinstance(value, list):
+        for item in value:
+            yield from value_fields(item, prefix)
+    elif isinstance(value, dict):
+        for name, member in value.items():
+            yield prefix + name
+            yield from value_fields(member, f"{prefix}{name}.")
+
+
+def schema_fields(
+    schema: Json, root: Json, prefix: str = "", open_references: tuple[str, ...] = ("#",)
+) -> Iterator[str]:
+    """The properties and enumerated values of a JSON Schema. Filter operators are the same everywhere, and left out."""
+    if not isinstance(schema, dict):
+        return
+    if (reference := schema.get("$ref")) and reference not in open_references:
+        target = root
+        for name in reference.split("/")[1:]:
+            target = target[name]
+        yield from schema_fields(target, root, prefix, (*open_references, reference))
+    for name, member in schema.get("properties", {}).items():
+        if not name.startswith("$"):
+            yield prefix + name
+            yield from schema_fields(member, root, f"{prefix}{name}.", open_references)
+    yield from (f"{prefix.rstrip('.')}={value}" for value in schema.get("enum", []) if value)
+    alternatives = [part for keyword in ("anyOf", "oneOf", "allOf") for part in schema.get(keyword, [])]
+    for part in [schema.get("items"), schema.get("additionalProperties"), *alternatives]:
+        yield from schema_fields(part, root, prefix, open_references)
+
+
+def commands(command: Json, parent: str = "") -> Iterator[tuple[str, str]]:
+    """Hidden commands and flags count, because that is where a renamed one keeps its old name."""
+    for name in [command["commandName"], *command.get("aliases", [])]:
+        path = f"{parent} {name}".strip()
+        yield f"commands of {parent or 'the package'}", name
+        for argument in command.get("arguments", []):
+            for flag in argument.get("names", []):
+                if flag["name"] not in ("h", "help", "version") or not parent:
+                    yield f"flags of {path}", ("--" if flag["kind"] == "long" else "-") + flag["name"]
+        for subcommand in command.get("subcommands", []):
+            if subcommand["commandName"] not in INTERNAL_COMMANDS:
+                yield from commands(subcommand, path)
+
+
+def described_operations(api: Api) -> Iterator[tuple[str, str]]:
+    for prefix in ("/v2", workload.OWN):
+        document = api.call("GET", f"{prefix}/openapi.json")
+        for path, operations in document["paths"].items():
+            for method, operation in operations.items():
+                name = route(method, path)
+                yield f"methods of {name.split()[1]}", method.upper()
+                yield from (
+                    (f"parameters of {name}", p["name"]) for p in operation.get("parameters", []) if p["in"] != "path"
+                )
+                successes = [response for status, response in operation["responses"].items() if status.startswith("2")]
+                for subject, messages in (
+                    ("request", [operation.get("requestBody", {})]),
+                    ("described response", successes),
+                ):
+                    for content in (content for message in messages for content in message.get("content", {}).values()):
+                        yield from (
+                            (f"{subject} of {name}", field) for field in schema_fields(content.get("schema"), document)
+                        )
+
+
+def probed_routes(api: Api, binary: bytes) -> Iterator[tuple[str, str]]:
+    """For a release without OpenAPI: tries the paths that occur in its binary. Its metrics say which were routes."""
+    unsupported = set()
+    for path in set(re.findall(rb"(?<=\0)/(?:v2/|thalweg/v1/|metrics)[\w/{}-]*(?=\0)", binary)):
+        for method in METHODS:
+            if api.send(method, re.sub(r"\{\w*\}", "999", path.decode()))[0] == 501:
+                unsupported.add((f"methods of {route(method, path.decode()).split()[1]}", method))
+    yield from set(used_routes(api)) - unsupported
+
+
+def used_routes(api: Api) -> Iterator[tuple[str, str]]:
+    for method, path in re.findall(r'method="([A-Z]+)",route="([^"]+)"', api.call("GET", "/metrics")):
+        yield f"methods of {route(method, path).split()[1]}", method
+
+
+def metrics(api: Api) -> Iterator[tuple[str, str]]:
+    text = api.call("GET", "/metrics")
+    yield from ((f"{kind} metrics", name) for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", text, re.MULTILINE))
+    for name, labels in re.findall(r"^(\w+)\{(.*)\}", text, re.MULTILINE):
+        yield from ((f"labels of {name}", label) for label in re.findall(r'(\w+)="[^"]*"', labels))
+
+
+def alarm_settings(site: Installation, port: int) -> Json:
+    """Uses every setting. The server refuses unknown ones, so it starts only if it has them all."""
+    url = f"http://127.0.0.1:{port}"
+    login = {"user": "ada", "password": "secret", "caFile": str(site.root / "ca/ca.pem")}
+    common = {"minimumSeverity": "critical", "match": ["engine"], "repeatSeconds": 3600, "timeoutSeconds": 1}
+    mail = {"url": f"smtp://127.0.0.1:{port}", "from": "a@example.com", "to": ["b@example.com"], "tls": False}
+    channels: dict[str, Json] = {
+        "webhook": {"url": url, "secret": f"whsec_{SECRETS_KEY}"} | login | common,
+        "mail": mail,
+        "command": {"command": ["/bin/true"]},
+        "syslog": {"socket": str(site.root / "syslog")},
+        "alertmanager": {"url": url},
+        "dead-man": {"url": url},
+    }
+    limits = ("clearDelaySeconds", "openIncidents", "timerDelaySeconds", "jobWaitSeconds", "backupAgeSeconds")
+    return dict.fromkeys(limits, 600) | {
+        "clusterName": "test",
+        "runbook": f"{url}/runbook",
+        "allowedNetworks": ["127.0.0.1/32"],
+        "channels": [{"name": kind, "type": kind} | settings for kind, settings in channels.items()],
+    }
+
+
+def exercise(api: Api, release: str) -> None:
+    """Makes the calls whose responses are recorded, in the form that the release's clients used."""
+    workload.set_up(api, release)
+    workload.start_instances(api, release, "first")
+    answers = workload.read_answers(api, release)
+    for path in workload.FIRST_SEARCHES:
+        name = re.sub(r"-(\w)", lambda match: match[1].upper(), path.removeprefix("/v2/")).removesuffix("s")
+        if name != "job":
+            api.call("GET", f"{path}/{answers[f'POST {path}'][0][f'{name}Key']}")
+    api.call("POST", "/v2/messages/correlation", {"name": "go", "correlationKey": "first-message"})
+    api.call("POST", "/v2/process-instances", {"processDefinitionId": "empty", "awaitCompletion": True})
+    for path in GENERAL_READS:
+        api.call("GET", path)
+
+
+def collect(binary: Path, release: str) -> Entries:
+    """What a binary offers. `release` says which features it can be expected to have."""
+    entries: Entries = set()
+    content = binary.read_bytes()
+    variables = {name.decode() for name in re.findall(rb"THALWEG_[A-Z_]*[A-Z]\b|NO_COLOR", content)}
+    entries |= {("environment variables", name) for name in variables if not INTERNAL_VARIABLES.match(name)}
+    with installation(binary, nodes=3) as site, socket.create_server(("127.0.0.1", 0)) as receiver:
+        entries.update(commands(json.loads(site.run("--experimental-dump-help"))["command"]))
+        site.found_cluster()
+        entries.update(
+            ("cluster file", name) for name in value_fields(json.loads((site.root / "node1/cluster").read_text()))
+        )
+        options = workload.server_options(release)
+        if not workload.is_first(release):
+            settings = alarm_settings(site, receiver.getsockname()[1])
+            (site.root / "alarms.json").write_text(json.dumps(settings))
+            (site.root / "backups").mkdir()
+            options += ["--alarms", "alarms.json", "--backup-dir", "backups", "--backup-every", "never"]
+            entries.update(("alarms file", name) for name in value_fields(settings))
+        apis = site.start(options)
+        api = apis[0]
+        exercise(api, release)
+        for method, path, body in api.responses:
+            entries.update((f"response of {route(method, path)}", name) for name in value_fields(body))
+        for node in apis:
+            node.authorization = api.authorization
+            entries.update(metrics(node))
+        if workload.is_first(release):
+            return entries | set(probed_routes(api, content))
+        entries.update(described_operations(api))
+        # Routes that no OpenAPI document lists, such as /metrics.
+        entries.update(used_routes(api))
+        # The schema of bundles has the arguments of every built-in job.
+        schema = api.call("GET", f"{workload.OWN}/bundles/schema.json")
+        step = "#/definitions/step"
+        entries.update(("bundle", name) for name in schema_fields(schema, schema, open_references=(step,)))
+        for name in schema_fields(schema["definitions"]["step"], schema, open_references=(step,)):
+            kind, _, argument = name.partition(".")
+            entries.add((f"arguments of step {kind}", argument) if argument else ("bundle step", name))
+        files = ["--ca-file", "ca/ca.pem", "--cert-file", "certs1/node.pem", "--key-file", "certs1/node.key"]
+        site.run("context", "set", "test", "--url", api.url, "--tenant", "plant", "--user", "ada", *files)
+        entries.update(
+            ("contexts file", name) for name in value_fields(json.loads((site.root / "contexts.json").read_text()))
+        )
+    return entries
+
+
+def recorded(release: str) -> Entries:
+    lines = (line.partition(": ") for line in (FOLDER / f"{release}.txt").read_text().splitlines())
+    return {(subject, name) for subject, _, names in lines for name in names.split()}
+
+
+def formatted(entries: Entries) -> str:
+    names = defaultdict(list)
+    for subject, name in sorted(entries):
+        names[subject].append(name)
+    return "".join(f"{subject}: {' '.join(words)}\n" for subject, words in names.items())
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("release", choices=RELEASES)
+    parser.add_argument("binary", type=Path)
+    arguments = parser.parse_args()
+    entries = collect(arguments.binary.resolve(), arguments.release)
+    for earlier in RELEASES[: RELEASES.index(arguments.release)]:
+        if dropped := recorded(earlier) - entries:
+            raise SystemExit(f"This binary lacks what {earlier} offered:\n{formatted(dropped)}")
+        entries -= recorded(earlier)
+    (FOLDER / f"{arguments.release}.txt").write_text(formatted(entries))
+
+
+if __name__ == "__main__":
+    main()

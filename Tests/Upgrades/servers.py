@@ -1,0 +1,191 @@
+"""Runs a single server or a cluster of any release, in a folder of its own."""
+
+import fcntl
+import json
+import os
+import re
+import signal
+import subprocess
+import tempfile
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import Any, BinaryIO, TypeVar
+
+Json = Any
+Value = TypeVar("Value")
+
+# In the order of their publication. Everything else that a release supports follows from its place here.
+RELEASES = ("5354b82", "098963cf")
+TIMEOUT_SECONDS = 120
+CLUSTER_ID = "00000000f1c70000"
+# Members' addresses are part of a cluster's data, so they cannot be free ports. Nothing else uses these hosts.
+MEMBERS = {node: (f"127.84.72.{node}", 29301) for node in (1, 2, 3)}
+SECRETS_KEY = "0123456789abcdef" * 4
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def binary_under_test() -> Path:
+    default = Path(__file__).resolve().parents[2] / ".build/debug/thalweg"
+    return Path(os.environ.get("THALWEG_BINARY", default)).resolve()
+
+
+def wait_for(subject: str, attempt: Callable[[], Value | None]) -> Value:
+    """Repeats an attempt until it returns something true."""
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not (result := attempt()):
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"Timed out waiting for {subject}.")
+        time.sleep(0.02)
+    return result
+
+
+class Api:
+    """A client of one node."""
+
+    def __init__(self, url: str) -> None:
+        self.url = url
+        self.authorization: str | None = None
+        # The method, path and response of every successful call.
+        self.responses: list[tuple[str, str, Json]] = []
+
+    def send(
+        self, method: str, path: str, body: Json = None, content_type: str = "application/json"
+    ) -> tuple[int, Json]:
+        data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+        request = urllib.request.Request(self.url + path, data, method=method)
+        if data is not None:
+            request.add_header("Content-Type", content_type)
+        if self.authorization:
+            request.add_header("Authorization", self.authorization)
+        try:
+            response = OPENER.open(request, timeout=TIMEOUT_SECONDS)
+        except urllib.error.HTTPError as error:
+            response = error
+        with response:
+            text = response.read().decode(errors="replace")
+            is_json = text and "json" in response.headers.get("Content-Type", "")
+            return response.status, json.loads(text) if is_json else text
+
+    def call(self, method: str, path: str, body: Json = None, content_type: str = "application/json") -> Json:
+        """Sends a request that must succeed. A 503 means that it was not executed, so it is repeated."""
+
+        def attempt() -> tuple[int, Json] | None:
+            response = self.send(method, path, body, content_type)
+            return None if response[0] == 503 else response
+
+        status, result = wait_for(f"{method} {path}", attempt)
+        if status >= 300:
+            raise AssertionError(f"{method} {path} returned {status}: {result}")
+        self.responses.append((method, path, result))
+        return result
+
+    def search(self, path: str, **conditions: Json) -> list[Json]:
+        return list(self.call("POST", f"{path}/search", {"filter": conditions, "page": {"limit": 1000}})["items"])
+
+    def deploy(self, files: dict[str, str]) -> None:
+        head = '--part\r\nContent-Disposition: form-data; name="resources"; filename="{}"\r\n\r\n'
+        body = "".join(f"{head.format(name)}{content}\r\n" for name, content in files.items()) + "--part--\r\n"
+        self.call("POST", "/v2/deployments", body.encode(), "multipart/form-data; boundary=part")
+
+
+class Installation:
+    """The data folders `node1`, `node2` and so on below `root`, and the processes that serve them."""
+
+    def __init__(self, binary: Path, root: Path, nodes: int = 1) -> None:
+        self.binary = binary
+        self.root = root
+        self.nodes = range(1, nodes + 1)
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("THALWEG_")}
+        self.environment["THALWEG_CONFIG"] = str(root / "contexts.json")
+        (root / "secrets.key").touch(mode=0o600)
+        (root / "secrets.key").write_text(SECRETS_KEY + "\n")
+
+    def run(self, *arguments: str) -> str:
+        result = subprocess.run(
+            [self.binary, *arguments], cwd=self.root, env=self.environment, capture_output=True, text=True, check=False
+        )
+        if result.returncode != 0:
+            raise AssertionError(f"thalweg {' '.join(arguments)} failed: {result.stdout}{result.stderr}")
+        return result.stdout
+
+    def issue_certificates(self) -> None:
+        """Fixtures contain no certificates, which would expire."""
+        self.run("certs", "create-ca", "--out", "ca", "--cluster-id", CLUSTER_ID)
+        for node in self.nodes:
+            names = ["--node", str(node), "--host", MEMBERS[node][0]]
+            self.run("certs", "create-node", "--ca", "ca", "--out", f"certs{node}", *names)
+
+    def found_cluster(self) -> None:
+        self.issue_certificates()
+        members = ",".join(f"{node}={host}:{port}" for node, (host, port) in MEMBERS.items())
+        for node in self.nodes:
+            self.run("cluster", "init", "--data", f"node{node}", "--certs", f"certs{node}", "--members", members)
+
+    def point_at_certificates(self, parent: Path) -> None:
+        for node in self.nodes:
+            file = self.root / f"node{node}/cluster"
+            settings = json.loads(file.read_text()) | {"certificates": str(parent / f"certs{node}")}
+            file.write_text(json.dumps(settings) + "\n")
+
+    def launch(self, node: int, options: Sequence[str] = (), prefix: Sequence[str] = ()) -> subprocess.Popen[bytes]:
+        command = [*prefix, str(self.binary), "serve", "--data", f"node{node}", "--port", "0", *options]
+        # The longest retention there is, so that a fixture's history does not expire.
+        command += ["--history-retention", "36500d"]
+        with (self.root / f"log{node}").open("w") as log:
+            self.processes[node] = subprocess.Popen(
+                command, cwd=self.root, env=self.environment, stdout=log, stderr=log
+            )
+        return self.processes[node]
+
+    def log(self, node: int = 1) -> str:
+        return (self.root / f"log{node}").read_text()
+
+    def start(self, options: Sequence[str] = ()) -> list[Api]:
+        for node in self.nodes:
+            self.launch(node, options)
+        apis = [Api(wait_for(f"node {node}", partial(self._url, node))) for node in self.nodes]
+        for api in apis:
+            api.call("GET", "/thalweg/v1/ready")
+        return apis
+
+    def _url(self, node: int) -> str | None:
+        if self.processes[node].poll() is not None:
+            raise AssertionError(f"Node {node} exited: {self.log(node)}")
+        found = re.search(r"listening on (\S+) ", self.log(node))
+        return found[1] if found else None
+
+    def stop(self) -> None:
+        """Shuts the nodes down gracefully, one after the other."""
+        for node, process in self.processes.items():
+            process.terminate()
+            if process.wait(TIMEOUT_SECONDS) != 0:
+                raise AssertionError(f"Node {node} exited with {process.returncode}: {self.log(node)}")
+
+    def kill(self) -> None:
+        for process in self.processes.values():
+            process.send_signal(signal.SIGKILL)
+        for process in self.processes.values():
+            process.wait()
+
+
+def _lock_file() -> BinaryIO:
+    return open(os.open(Path(tempfile.gettempdir(), "thalweg-upgrade.lock"), os.O_RDONLY | os.O_CREAT, 0o644), "rb")
+
+
+@contextmanager
+def installation(binary: Path, nodes: int = 1) -> Iterator[Installation]:
+    """An empty installation in a temporary folder. Clusters share their addresses, so only one exists at a time."""
+    with tempfile.TemporaryDirectory(prefix="thalweg-upgrade-") as root, _lock_file() as lock:
+        if nodes > 1:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        site = Installation(binary, Path(root), nodes)
+        try:
+            yield site
+        finally:
+            site.kill()
