@@ -1,6 +1,7 @@
 """The import of a folder of format 1 on bad days."""
 
 import hashlib
+import json
 import random
 import shutil
 import sqlite3
@@ -40,6 +41,14 @@ class ImportTests(FixtureCase):
             self.assertRegex(site.log(), "(?s)importing the data folder.*the import is complete")
             names = contents(site.root / "node1")
             self.assertEqual([name for name in names if "raft.db" in name or "/1/0/" in name], [])
+
+    def test_the_check_names_the_release_and_changes_nothing(self):
+        with unpacked(KILLED) as (site, _):
+            before = contents(site.root / "node1")
+            report = json.loads(site.run("upgrade", "check", "--data", "node1", "--json"))
+            self.assertEqual((report["writtenBy"], report["format"]), ("5354b82", 1))
+            self.assertGreater(report["neededBytes"], 0)
+            self.assertEqual(contents(site.root / "node1"), before)
 
     def test_a_kill_at_any_point_is_finished_by_the_next_start(self):
         with unpacked(KILLED) as (site, expected):

@@ -9,6 +9,7 @@ import Glibc
 import HTTPAPI
 import IdentityFeature
 import InstalledFeatures
+import LegacyImport
 import Logging
 import Node
 import ObjectsFeature
@@ -216,6 +217,10 @@ struct ServeCommand: AsyncParsableCommand {
         Self.raiseFileLimit()
         var logger = Logger(label: "thalweg") { [logFormat] in LineLogHandler(label: $0, format: logFormat) }
         logger.logLevel = level
+        // Before signals are caught: an import can be ended at any point.
+        try LegacyFolder.importIfNeeded(data, schema: Installation.installed.schema, retention: retention) { [logger] in
+            logger.notice("\($0)")
+        }
         let stop = StopRequest(logger: logger)
         try ClusterOpening.complete(folder: data)
         if requireCluster, try ClusterSettings.load(folder: data) == nil {

@@ -44,7 +44,7 @@ if Thalweg.isServing {
         logger: logger,
         installation: { .installed },
         nextRelease: { .nextRelease },
-        importReport: { _ in nil }
+        importReport: { try UpgradeReport.ofImport($0) }
     )
 }
 await ClientCommands.main(Thalweg.self)

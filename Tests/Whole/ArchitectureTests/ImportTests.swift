@@ -82,6 +82,10 @@ import Testing
         #expect(features.count >= 10 && list.uses.isSuperset(of: features))
     }
 
+    @Test func `only the executable imports the importer of format 1`() throws {
+        #expect(try Self.sourceTargets().filter { $0.uses.contains("LegacyImport") }.map(\.name) == ["thalweg"])
+    }
+
     @Test func `only the wrapper sees SQLite's interface, only stores see the wrapper`() throws {
         for file in try Project.files(in: "Sources") {
             for module in Project.imports(of: file) {
@@ -89,7 +93,9 @@ import Testing
                 case "CSQLite": #expect(["SQLite", "SimulatedDisk"].contains(file.target), "\(file.path)")
                 case "SQLite":
                     // Node tells its errors apart, nothing more.
-                    let users: Set<String> = ["Node", "NodeSimulation", "SimulatedDisk", "Simulation", "StateStore"]
+                    let users: Set<String> = [
+                        "LegacyImport", "Node", "NodeSimulation", "SimulatedDisk", "Simulation", "StateStore",
+                    ]
                     #expect(users.contains(file.target), "\(file.path)")
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
                 case "COpenSSL":
