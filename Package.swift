@@ -585,13 +585,21 @@ let targets: [Target] = [
             "SchedulesFeature", "StateMachine",
         ]
     ),
+    .library(
+        "Tools/LegacyImport",
+        .cold,
+        uses: [
+            "BPMNModel", "BPMNParsing", "Checksum", "Identifiers", "JSON", "Node", "ProcessEngine", "RaftCore",
+            "RaftLog", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore",
+        ]
+    ),
     .program(
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
             "Drills", "FeatureKit", "FleetFeature", "Gateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures",
-            "Node", "ObjectsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature",
-            argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+            "LegacyImport", "Node", "ObjectsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
+            "SchedulesFeature", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
         ]
     ),
     .program(
@@ -603,6 +611,10 @@ let targets: [Target] = [
     ),
     .program("Tools/thalweg-simulate", uses: ["NodeSimulation", "Simulation", argumentParser]),
     .tests("Tools/DrillsTests", uses: ["Drills", "JSON", "ProcessKit", "Randomness"]),
+    .tests(
+        "Tools/LegacyImportTests",
+        uses: ["Identifiers", "LegacyImport", "SQLite", "StateMachine", "StateStore", "TestCatalogue"]
+    ),
     .tests("Tools/ThalwegBenchTests", uses: ["JSON", "thalweg-bench"]),
 
     // MARK: TestKits

@@ -1,5 +1,6 @@
 # The nodes get a release with a higher feature level, one after the other. The first one goes back once.
-# Name a real older build with --upgrade-from; without it, this build plays both releases.
+# Each release leads the other for a while. Start from the previous release with
+# --upgrade-from "$(scripts/build-release)"; without it, this build plays both releases.
 name: rolling-upgrade
 hypothesis: >
   Two releases work together under load. The feature level stays while one node runs the old release, and rises by

@@ -70,7 +70,9 @@ extension FaultInjector {
         let level = self.status(of: 0)["featureLevel"].int64Value ?? 0
         self.begin(&record)
         try self.restart(0, isUpgraded: true, &record)
+        self.lead(with: 0, "the new release leads the old one", &record)
         try self.restart(0, isUpgraded: false, &record)
+        self.lead(with: 0, "the old release leads on data that the new one has written", &record)
         record.prove("node 1 went back to the old release", self.status(of: 0).integer("featureLevel") == level)
         for node in 0..<last { try self.restart(node, isUpgraded: true, &record) }
         let isHeldBack = self.holdsSoon {
@@ -78,16 +80,20 @@ extension FaultInjector {
         }
         let hasStayed = (0...last).allSatisfy { self.status(of: $0).integer("featureLevel") == level }
         record.prove("node \(last + 1) alone keeps the cluster at feature level \(level)", isHeldBack && hasStayed)
+        self.lead(with: last, "the old release leads the new one", &record)
         try self.restart(last, isUpgraded: true, &record)
         let next = self.status(of: 0).integer("supportedFeatureLevel") ?? 0
         let hasRisen = self.holdsSoon { (0...last).allSatisfy { self.status(of: $0).integer("featureLevel") == next } }
         record.prove("the feature level has risen to \(next) on all nodes", hasRisen && next > level)
         try self.stopInOrder(last, &record)
         self.cluster.change(last) { $0.isUpgraded = false }
+        let listing = ["find", self.cluster.member(last).data, "-type", "f", "-printf", "%p %s %T@\n"]
+        let files = Set(try CommandResult.of(listing).lines)
         _ = try self.cluster.launch(last)
         let ending = self.cluster.process(last)?.waitForEnd(seconds: Self.returnLimit)
-        let saysWhy = self.cluster.logTail(last).contains("feature level")
+        let saysWhy = self.cluster.logTail(last).contains("newer version")
         record.prove("the old release refuses the data now, and says why", ending != nil && saysWhy)
+        record.prove("it has changed no file", try !files.isEmpty && Set(CommandResult.of(listing).lines) == files)
         self.cluster.process(last)?.stop(seconds: 15)
         self.cluster.change(last) { $0.isUpgraded = true }
         try self.bringBack([last], &record)
@@ -99,6 +105,26 @@ extension FaultInjector {
         self.cluster.change(node) { $0.isUpgraded = isUpgraded }
         try self.bringBack([node], &record)
     }
+
+    /// Transfers leadership to a node, and waits until every node has applied entries that this one wrote.
+    private func lead(with node: Int, _ claim: String, _ record: inout FaultRecord) {
+        let (address, id) = (self.cluster.addresses[node], Int64(self.cluster.member(node).id))
+        let request = HTTPRequest.post(
+            "/thalweg/v1/cluster/transfer-leadership",
+            JSONValue(members: ["nodeId": .int(id)])
+        )
+        let leads = self.holdsSoon {
+            _ = try? HTTPConnection.send(request, to: address, timeoutSeconds: 15)
+            return NodeView.ask(address).role == .leader
+        }
+        let goal = (NodeView.ask(address).main?.appliedIndex ?? 0) + Self.entriesPerLeader
+        let isFollowed = self.holdsSoon {
+            (0..<self.nodes).allSatisfy { NodeView.ask(self.cluster.addresses[$0]).main?.appliedIndex ?? 0 >= goal }
+        }
+        record.prove("with node \(node + 1), \(claim)", leads && isFollowed)
+    }
+
+    private static let entriesPerLeader: Int64 = 100
 
     private func status(of node: Int) -> JSONValue { self.cluster.ask("/thalweg/v1/cluster/status", of: node) }
 
