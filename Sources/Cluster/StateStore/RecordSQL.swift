@@ -80,7 +80,8 @@ struct RecordSQL {
 
     /// The digest knows added columns by their `DEFAULT NULL` (`RowLayout`).
     private static func definition(_ column: Column) -> String {
-        "\(column.name) \(column.type.rawValue)\(column.isAdded ? " DEFAULT NULL" : column.isOptional ? "" : " NOT NULL")"
+        let constraint = column.isAdded ? " DEFAULT NULL" : column.isOptional ? "" : " NOT NULL"
+        return "\(column.name) \(column.type.rawValue)\(constraint)"
     }
 
     func indexCreation(_ index: Index) -> String {

@@ -24,8 +24,8 @@ extension Schema {
         }
     }
 
-    /// Brings a file to a feature level, inside a transaction of the caller's. From then on, releases that do not support
-    /// the level refuse the file.
+    /// Brings a file to a feature level, inside a transaction of the caller's. From then on, releases that do not
+    /// support the level refuse the file.
     func raise(
         _ database: Database,
         _ kind: DatabaseKind,

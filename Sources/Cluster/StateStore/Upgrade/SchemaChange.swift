@@ -69,9 +69,8 @@ struct SchemaChange {
             database.setProgressHandler(every: 10_000) {
                 guard (lastReport ?? start).duration(to: .now) >= progress.interval else { return true }
                 lastReport = .now
-                progress.report(
-                    "Upgrading '\(path)': adding \(change.subject) (step \(place + 1) of \(changes.count), \(seconds) s)"
-                )
+                let step = "step \(place + 1) of \(changes.count)"
+                progress.report("Upgrading '\(path)': adding \(change.subject) (\(step), \(seconds) s)")
                 return true
             }
             try database.execute(change.sql)

@@ -37,9 +37,10 @@ struct StoredSchema {
         if stored.isEmpty, table.since > 1 { return }
         let isGrown = declared.columns.map(\.name).starts(with: stored)
         if isGrown, declared.columns.dropFirst(stored.count).allSatisfy(\.isAdded) { return }
+        let problem = stored.isEmpty ? "is missing" : "has unexpected columns"
         throw StateStoreError(
             .missing,
-            "'\(path)' is damaged: the table \(table.name) \(stored.isEmpty ? "is missing" : "has unexpected columns"). "
+            "'\(path)' is damaged: the table \(table.name) \(problem). "
                 + "Replace the state with 'thalweg cluster reset-state', or restore a backup."
         )
     }
