@@ -112,6 +112,13 @@ package final class Database {
     /// The number that the owner keeps in the file's header (`PRAGMA user_version`), by custom its schema version.
     package func userVersion() throws -> Int64 { try self.int64("PRAGMA user_version") ?? 0 }
 
+    /// Keeps SQLite from deleting the write-ahead file when this connection closes.
+    package func keepWriteAheadFile() throws {
+        var isKept: Int32 = 1
+        let code = sqlite3_file_control(self.connection.handle, "main", SQLITE_FCNTL_PERSIST_WAL, &isKept)
+        try self.connection.check(code, "keeping the write-ahead file of '\(self.path)'")
+    }
+
     package func setUserVersion(_ version: Int32) throws { try self.execute("PRAGMA user_version=\(version)") }
 
     package func setSynchronous(_ synchronous: DatabaseOptions.Synchronous) throws {

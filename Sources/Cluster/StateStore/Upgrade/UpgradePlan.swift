@@ -25,7 +25,9 @@ package struct UpgradePlan: Sendable {
     /// - Throws: `StateStoreError` for a state that this version cannot open, `SQLiteError`.
     package init(_ file: StateFile, isInUse: Bool) throws {
         let options = DatabaseOptions(access: .readOnly, isExclusive: !isInUse, vfs: isInUse ? nil : "unix-none")
+        let hasWriteAheadFile = Folder.exists(file.path + "-wal")
         let (database, schema) = (try Database(path: file.path, options: options), file.schema)
+        if hasWriteAheadFile { try database.keepWriteAheadFile() }
         try schema.check(database)
         schemaLevel = try database.userVersion()
         _ = try PositionStatements.load(database)
