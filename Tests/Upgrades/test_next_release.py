@@ -1,0 +1,88 @@
+"""Upgrades the last release's fixtures with a release that adds to the schema, on good days and on bad ones."""
+
+import json
+import random
+import subprocess
+import time
+
+import workload
+from archives import FixtureCase, start, unpacked
+from servers import RELEASES, wait_for
+
+NEXT = "--act-as-next-release"
+
+
+def contents(site):
+    return {file: file.read_bytes() for file in (site.root / "node1").rglob("*") if file.is_file()}
+
+
+def attempt(site, *arguments):
+    command = [site.binary, *arguments, "--data", "node1"]
+    return subprocess.run(
+        command, cwd=site.root, env=site.environment, capture_output=True, text=True, timeout=120, check=False
+    )
+
+
+def check(site, *options):
+    return json.loads(site.run("upgrade", "check", "--data", "node1", "--json", *options))
+
+
+def wait_for_next_level(api):
+    def has_risen():
+        status = api.call("GET", f"{workload.OWN}/cluster/status")
+        return status["featureLevel"] == status["supportedFeatureLevel"]
+
+    wait_for("the feature level", has_risen)
+
+
+class NextReleaseTests(FixtureCase):
+    def test_the_check_names_the_steps_and_changes_nothing(self):
+        for name in ("single-stopped", "groups-killed"):
+            with self.subTest(name), unpacked(f"{RELEASES[-1]}/{name}") as (site, _):
+                before = contents(site)
+                report = check(site, NEXT)
+                self.assertEqual(report["writtenBy"], RELEASES[-1])
+                self.assertIn("add table drill_note", report["atStart"])
+                self.assertIn("add index drill_note_author", report["whenLevelRises"])
+                self.assertGreater(report["neededBytes"], 0)
+                self.assertTrue(contents(site) == before)
+
+    def test_a_kill_at_any_moment_of_the_upgrade_loses_nothing(self):
+        with unpacked(f"{RELEASES[-1]}/single-killed") as (site, expected):
+            chance, delay = random.Random(1), 0.0
+            # Later and later, until an attempt has got through.
+            while (report := check(site, NEXT))["featureLevel"] < report["supportedFeatureLevel"]:
+                self.assertLess(delay, 30)
+                site.launch(1, [*workload.server_options(expected["release"]), NEXT])
+                delay += chance.uniform(0, 0.03 + delay / 5)
+                time.sleep(delay)
+                site.kill()
+            (api,) = start(site, expected, NEXT)
+            self.check_answers(api, expected)
+
+    def test_a_release_refuses_a_folder_of_the_next_level_and_changes_nothing(self):
+        with unpacked(f"{RELEASES[-1]}/single-stopped") as (site, expected):
+            (api,) = start(site, expected, NEXT)
+            wait_for_next_level(api)
+            site.stop()
+            before = contents(site)
+            for command in (["serve", "--port", "0"], ["upgrade", "check"]):
+                result = attempt(site, *command)
+                self.assertNotEqual(result.returncode, 0)
+                self.assertIn("was upgraded by a newer version", result.stderr)
+            self.assertTrue(contents(site) == before)
+            # The only thing that 098963cf looks at before it changes the folder.
+            self.assertEqual((site.root / "node1/format").read_text(), "4\n")
+
+    def test_a_damaged_state_is_named_and_left_as_it_is(self):
+        with unpacked(f"{RELEASES[-1]}/single-stopped") as (site, _):
+            # Group 0 has no write-ahead file, which might hold a newer copy of the page.
+            (state,) = (site.root / "node1/state/0").glob("*/state.db")
+            damaged = bytearray(state.read_bytes())
+            damaged[2000] ^= 1
+            state.write_bytes(damaged)
+            for command in (["upgrade", "check", NEXT], ["serve", "--port", "0", NEXT]):
+                result = attempt(site, *command)
+                self.assertNotEqual(result.returncode, 0)
+                self.assertIn("damaged", result.stderr)
+            self.assertTrue(state.read_bytes() == damaged)
