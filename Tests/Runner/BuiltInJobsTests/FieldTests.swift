@@ -94,6 +94,7 @@ import Testing
             #""type":"date","format":"dd/mm/yyyy""#,
             ["3/4/2026": "2026-04-03", "2026-04-03": "2026-04-03", "12/31/2026": "!format is 'dd/mm/yyyy'"]
         )
+        try Self.check(#""type":"date","format":"dd/MM/yyyy""#, ["2026-04-03T09:00:00": "!datetime"])
         try Self.check(#""type":"date","format":"yyyyMMdd""#, ["20260403": "2026-04-03", "2026043": "!"])
         try Self.check(#""type":"date","format":"dd.MM.yy""#, ["1.1.68": "2068-01-01", "1.1.69": "1969-01-01"])
         try Self.check(

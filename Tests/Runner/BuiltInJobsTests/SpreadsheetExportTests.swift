@@ -163,6 +163,18 @@ import Testing
         }
     }
 
+    @Test(arguments: [("a,1\nTotal:,1", true), ("Total,1\na,1", false), ("Totally,1", false)])
+    func `a last row of totals is pointed out`(rows: String, isNoted: Bool) async throws {
+        try await Workbench.with { bench async throws in
+            try bench.write("a.csv", "sku,net\n" + rows)
+            let attempt = try Workbench.attempt()
+
+            try await bench.run("transform", #"{"from":{"file":"a.csv"}}"#, attempt)
+
+            #expect(attempt.wholeLog().contains { $0.text.contains("looks like a row of totals") } == isNoted)
+        }
+    }
+
     @Test func `a long transform reports its progress`() async throws {
         try await Workbench.with { bench async throws in
             try bench.write("a.csv", "n\n" + String(repeating: "1\n", count: 9_000))

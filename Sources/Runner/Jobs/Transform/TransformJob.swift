@@ -52,6 +52,7 @@ struct TransformJob {
                 try rejects?.add(input, reason: reason)
             }
         }
+        if let note = source.closingNote { attempt.note(note) }
         var result = try target.finish(overwrite)
         for (name, count) in [("read", source.position), ("written", written), ("skipped", skipped)] {
             result.set(name, .count(count))

@@ -62,7 +62,8 @@ struct LineParser: DocumentParser {
             do {
                 if text.contains(where: { $0 > .space }) { rows.append(try row(text)) }
             } catch let failure as JobFailure {
-                throw JobFailure.badContent("line \(line): \(failure.text)")
+                let advice = line == 1 && text.first == UInt8(ascii: "[") ? ". For one list, set format: json" : ""
+                throw JobFailure.badContent("line \(line): \(failure.text)\(advice)")
             }
         }
         return rows
@@ -77,6 +78,7 @@ struct JSONListParser: DocumentParser {
     private var isInText = false
     private var isEscaped = false
     private var hasComma = false
+    private var count = 0
     private var element: [UInt8] = []
 
     mutating func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue] {
@@ -92,7 +94,7 @@ struct JSONListParser: DocumentParser {
                 continue
             } else if depth == 1, byte == UInt8(ascii: ",") || byte == UInt8(ascii: "]") {
                 isOver = byte == UInt8(ascii: "]")
-                if !isOver || hasComma || !element.isEmpty { rows.append(try JobContent.json(element[...])) }
+                if !isOver || hasComma || !element.isEmpty { rows.append(try parseElement()) }
                 (element, hasComma, depth) = ([], true, isOver ? 0 : 1)
                 continue
             } else {
@@ -105,6 +107,18 @@ struct JSONListParser: DocumentParser {
         }
         guard isOver || !isLast else { throw Self.noList }
         return rows
+    }
+
+    private mutating func parseElement() throws -> JSONValue {
+        count += 1
+        guard !element.isEmpty else {
+            throw JobFailure.badContent("row \(count): The list has a surplus comma. Remove it")
+        }
+        do {
+            return try JobContent.json(element[...])
+        } catch let failure as JobFailure {
+            throw JobFailure.badContent("row \(count), counting lines from its start: \(failure.text)")
+        }
     }
 
     private static let noList = JobFailure.badContent("Expected one whole JSON list of rows, but got something else")

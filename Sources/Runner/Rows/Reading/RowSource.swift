@@ -102,6 +102,11 @@ package final class RowSource: @unchecked Sendable {
         table?.layout.flatMap { try? schema.bind($0) }?.missing.map { schema.fields[$0].name } ?? []
     }
 
+    /// For the log, once all rows have been read.
+    package var closingNote: String? {
+        table?.totalsLine.map { "Line \($0) looks like a row of totals, but was read like any other row." }
+    }
+
     // MARK: Pages
 
     /// Whether it holds an open file and the texts of a workbook while it is suspended.

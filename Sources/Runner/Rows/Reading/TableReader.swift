@@ -2,10 +2,16 @@ import JobKit
 
 /// Turns the records of a CSV file or a sheet into rows with names.
 final class TableReader: RowReader {
+    private static let totalsLabels = ["total", "totals", "grand total", "sum", "summe", "gesamt"].map {
+        Array($0.utf8)
+    }
+
     /// Nil for a table without any record.
     private(set) var layout: Layout?
     /// The line of the header, if there is one.
     private(set) var headerLine: Int?
+    /// The line of the latest row, if that looks like a row of totals.
+    private(set) var totalsLine: Int?
     private let records: any RowReader
     /// Whether records end with their last value, as those of sheets do.
     private let isRagged: Bool
@@ -84,7 +90,18 @@ final class TableReader: RowReader {
         }
         row.layout = layout
         if row.count != width || !unused.isEmpty || isRejects { fit(row) }
+        totalsLine = row.count > 1 && Self.isTotals(row[0]) ? row.line : nil
         return true
+    }
+
+    private static func isTotals(_ label: ByteSpan) -> Bool {
+        guard (3...12).contains(label.count), label[0].isLetter, label[label.count - 1] > .zeroDigit + 9 else {
+            return false
+        }
+        return totalsLabels.contains { word in
+            label.count - word.count == (label.last == .colon ? 1 : 0)
+                && zip(word, label).allSatisfy { $0 == $1 | 0x20 }
+        }
     }
 
     /// Removes the cells that have no name. Those of a malformed record stay, so that a rejects file loses nothing.

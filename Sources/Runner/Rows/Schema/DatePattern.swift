@@ -58,6 +58,9 @@ struct DatePattern {
         }
     }
 
+    /// Whether the values that it describes may have a time of day.
+    var hasTime: Bool { parts.isEmpty || parts.contains(.hour) }
+
     private static func part(_ letter: Unicode.Scalar, _ count: Int) -> Part? {
         switch letter {
         case "y", "Y": count == 2 ? .shortYear : .year

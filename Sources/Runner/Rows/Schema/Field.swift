@@ -111,7 +111,8 @@ final class Field {
         switch (type, moment.date, moment.time) {
         case (.date, let date?, let time):
             // A sheet may show only the day of a cell that has a time. In a text, the time is meant.
-            guard isTyped || format != nil || time.map({ $0.secondOfDay == 0 && $0.nanosecond == 0 }) ?? true else {
+            let isMidnight = time.map { $0.secondOfDay == 0 && $0.nanosecond == 0 } ?? true
+            guard isTyped || isMidnight || format?.hasTime == true else {
                 throw .advice("Use the type datetime")
             }
             row.bytes.append(date)
