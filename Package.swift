@@ -152,6 +152,7 @@ let targets: [Target] = [
     .library("Base/Hashing", uses: ["COpenSSL"]),
     .library("Base/Identifiers", .hot),
     .library("Base/JSON", .hot),
+    .library("Base/Linearizability", .hot),
     .library("Base/ProcessKit", uses: ["JSON"]),
     .library("Base/Randomness", .hot),
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
@@ -161,6 +162,7 @@ let targets: [Target] = [
     .library("Base/Waiting", .hot),
     .tests("Base/FEELTests", uses: ["FEEL", "Randomness"]),
     .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),
+    .tests("Base/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
     .tests("Base/ProcessKitTests", uses: ["JSON", "ProcessKit"]),
     .tests("Base/RandomnessTests", uses: ["Randomness"]),
     .tests("Base/SQLiteTests", uses: ["SQLite"]),
@@ -619,7 +621,6 @@ let targets: [Target] = [
 
     // MARK: TestKits
 
-    .library("TestKits/Linearizability", .hot),
     .library(
         "TestKits/NodeSimulation",
         .hot,
@@ -643,7 +644,6 @@ let targets: [Target] = [
             "SQLite", "StateMachine", "StateStore",
         ]
     ),
-    .tests("TestKits/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
     .tests("TestKits/NodeSimulationTests", uses: ["NodeSimulation", "Simulation"]),
     .tests("TestKits/SimulatedDiskTests", uses: ["SimulatedDisk", "SQLite", "StorageFiles"]),
     .tests("TestKits/SimulationTests", uses: ["Identifiers", "RaftCore", "Simulation"]),

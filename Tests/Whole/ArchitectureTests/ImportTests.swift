@@ -8,7 +8,7 @@ import Testing
         "Base": [],
         "Cluster": ["Base"],
         "Web": ["Base", "Cluster"],
-        "Client": ["Base"],
+        "Client": ["Base", "Cluster"],
         "Runner": ["Base", "Client"],
         "Features": ["Base", "Cluster", "Web", "Client", "Runner"],
         "Tools": ["Base", "Cluster", "Web", "Client", "Runner", "Features"],
@@ -22,7 +22,7 @@ import Testing
     private static let pureCores: Set<String> = [
         "BackupCore", "BPMNModel", "BPMNParsing", "Checksum", "ClusterState", "Comparison", "Compression", "FEEL",
         "Gateway", "Hashing", "Health", "Identifiers", "InstanceRecords", "JobSchema", "JSON", "Linearizability",
-        "Outcomes", "RaftCore", "Randomness", "Records", "ReplicaCore", "StateMachine",
+        "Outcomes", "RaftCore", "Randomness", "Records", "ReplicaCore", "StateMachine", "Suggestions",
     ]
 
     /// Libraries in C of which pure targets call only functions of their input.
