@@ -7,6 +7,27 @@ package struct WaitingWork: Sendable {
     /// Job types that are counted.
     private static let typeLimit = 10_000
 
+    /// A failure is reported for a minute even if a later run completes at once, or no count would ever see it.
+    private static func failedRunsQuery(now: GroupTime) -> String {
+        """
+        SELECT scheduleName, tenantId, count(*), max(processInstanceKey)
+        FROM schedule_run run INDEXED BY schedule_run_running
+        WHERE state = 1 AND EXISTS(
+            WITH RECURSIVE called(instance) AS (
+                SELECT run.processInstanceKey UNION ALL
+                SELECT child.processInstanceKey FROM called JOIN process_instance child
+                ON child.parentProcessInstanceKey = called.instance WHERE child.state IN (0, 3)
+            ) SELECT 1 FROM called JOIN incident ON incident.processInstanceKey = called.instance AND incident.state = 0
+            WHERE NOT EXISTS(
+                SELECT 1 FROM schedule_run later INDEXED BY schedule_run_over WHERE later.scheduleKey = run.scheduleKey
+                AND later.state = 2 AND later.runKey > run.runKey AND later.endDate IS NOT NULL
+                AND later.endDate >= incident.creationTime
+                AND max(later.endDate, \(now)) >= incident.creationTime + 60000
+            )
+        ) GROUP BY scheduleKey
+        """
+    }
+
     package let openIncidents: Int64
     package let dueTimers: Int64
     package let earliestTimer: GroupTime?
@@ -14,6 +35,8 @@ package struct WaitingWork: Sendable {
     package let brokenSchedules: Int64
     /// Runs of schedules that were missed, or could not be started, within the last hour.
     package let lostRuns: Int64
+    /// For each schedule, the runs that wait at an incident and that no completed run has followed.
+    package private(set) var failedRuns: [(schedule: String, tenant: String, count: Int64, instance: Int64)] = []
     /// Jobs that can be activated, for each tenant's type, and since when the first of them can.
     package private(set) var jobs: [(type: String, count: Int64, since: GroupTime)] = []
     /// The types of jobs that workers hold, or have just failed.
@@ -39,6 +62,10 @@ package struct WaitingWork: Sendable {
                 WHERE state IN (4, 6) AND endDate > \(now + -3_600_000)
                 """
             ) ?? 0
+        let failed = try database.prepare(Self.failedRunsQuery(now: now))
+        while openIncidents > 0, try failed.step() {
+            failedRuns.append((failed.text(0), failed.text(1), failed.int64(2), failed.int64(3)))
+        }
         let waiting = try database.prepare(
             """
             SELECT type, total, lastUpdateTime FROM (

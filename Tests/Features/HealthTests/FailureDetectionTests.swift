@@ -144,6 +144,9 @@ import Testing
         "timers-overdue:engine": { $0[2].facts.backlog?.timerDelaySeconds = 61 },
         "schedules-overdue:schedules": { $0[2].facts.backlog?.scheduleDelaySeconds = 61 },
         "runs-missed:schedules": { $0[2].facts.backlog?.lostRuns = 1 },
+        "run-failed:schedule-export": {
+            $0[2].facts.backlog?.failedRuns = [.init(schedule: "export", tenant: nil, count: 2, latestInstance: 7)]
+        },
         "file-damage:node-2 file-damage:node-3 single-copy:cluster": {
             for node in [2, 3] { $0[node].facts.fileDamage = "a page is wrong" }
         },

@@ -23,6 +23,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case timersOverdue = "timers-overdue"
     case schedulesOverdue = "schedules-overdue"
     case runsMissed = "runs-missed"
+    case runFailed = "run-failed"
     case jobsUnattended = "jobs-unattended"
     case channelFailing = "channel-failing"
     case channelsDiffer = "channels-differ"
@@ -37,7 +38,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .nodeDown, .siteLost, .diskStalled, .diskSpace, .certificateExpiry, .stateMismatch, .fileDamage: 0
         case .backupOld, .alarmStorm, .process, .test: 0
         case .quorumLost, .incidents: 2_000
-        case .schedulesOverdue, .runsMissed: 2_000
+        case .schedulesOverdue, .runsMissed, .runFailed: 2_000
         case .linkDown, .noLeader, .singleCopy, .clockSkew: 5_000
         case .replicaLag, .memoryHigh: 30_000
         case .timersOverdue, .jobsUnattended, .channelFailing: 60_000
@@ -71,6 +72,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .timersOverdue: "Run 'thalweg top' and check whether the leader is overloaded."
         case .schedulesOverdue: "Run 'thalweg schedules' and look for broken ones; else check the leader's load."
         case .runsMissed: "Run 'thalweg schedules runs --state missed,failed', and back-fill what is needed."
+        case .runFailed: "Run 'thalweg incidents', fix the cause, then resolve the incident or cancel the run."
         case .jobsUnattended: "Start a worker for this job type, or check the type's spelling."
         case .channelFailing: "Fix the receiver, then try it with 'thalweg alarms test'."
         case .channelsDiffer: "Give every node the same --alarms file and reload them."

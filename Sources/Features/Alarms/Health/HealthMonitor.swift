@@ -95,7 +95,8 @@ package struct HealthMonitor: Sendable {
         let knowsEngine = facts.backlog != nil && picture.leaderlessGroups.isEmpty
         let findings = checks.findings + engine.findings + keeper.dispatchers.compactMap { $0.finding }
         let changes = debouncer.changes(for: findings, in: book, policy: policy, now: now) {
-            checks.isUndecided($0) || !knowsEngine && ($0.matches("engine") || $0.matches("job-*"))
+            checks.isUndecided($0)
+                || !knowsEngine && ($0.matches("engine") || $0.matches("job-*") || $0.matches("schedule-*"))
         }
         return actions + keeper.step(changes, shared: shared, picture: picture, awake: awake, now: now)
     }

@@ -77,6 +77,13 @@ extension NodeFacts.Backlog {
             let text = "Runs were missed or could not be started in the last hour: \(lostRuns)."
             found.append(AlarmKind.runsMissed.finding(.warning, "schedules", text))
         }
+        for runs in failedRuns {
+            let name = (runs.tenant.map { "\($0)/" } ?? "") + runs.schedule
+            let text =
+                "A run of schedule '\(name)' has failed: instance \(runs.latestInstance) has an incident."
+                + (runs.count > 1 ? " Earlier failed runs: \(runs.count - 1)." : "")
+            found.append(AlarmKind.runFailed.finding(.warning, "schedule-\(name)", text))
+        }
         let unattended = jobs.filter { !$0.value.isWorkedOn && $0.value.oldestSeconds > policy.jobWaitSeconds }
         for (type, queue) in unattended.sorted(by: { $0.key < $1.key }) {
             let text =

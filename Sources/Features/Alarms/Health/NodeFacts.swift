@@ -38,10 +38,24 @@ package struct NodeFacts: Sendable {
         package var brokenSchedules: Int64 = 0
         /// Runs of the last hour that were missed, or could not be started.
         package var lostRuns: Int64 = 0
+        package var failedRuns: [FailedRuns] = []
         /// By job type.
         package var jobs: [String: JobQueue] = [:]
 
         package init() {}
+    }
+
+    /// The runs of one schedule that wait at an incident, and that no completed run has followed.
+    package struct FailedRuns: Hashable, Sendable {
+        let schedule: String
+        let tenant: String?
+        let count: Int64
+        let latestInstance: Int64
+
+        /// - Parameter tenant: nil for the default tenant.
+        package init(schedule: String, tenant: String?, count: Int64, latestInstance: Int64) {
+            (self.schedule, self.tenant, self.count, self.latestInstance) = (schedule, tenant, count, latestInstance)
+        }
     }
 
     /// The jobs of one type that wait for a worker.

@@ -154,6 +154,15 @@ final class HealthSensors: Sendable {
             backlog.scheduleDelaySeconds = max(backlog.scheduleDelaySeconds, age(work.earliestSchedule ?? now))
             backlog.brokenSchedules += work.brokenSchedules
             backlog.lostRuns += work.lostRuns
+            backlog.failedRuns += work.failedRuns.map { run in
+                let tenant = run.tenant == defaultTenantID ? nil : run.tenant
+                return NodeFacts.FailedRuns(
+                    schedule: run.schedule,
+                    tenant: tenant,
+                    count: run.count,
+                    latestInstance: run.instance
+                )
+            }
             inWork.formUnion(work.typesInWork)
             for (type, count, since) in work.jobs {
                 var queue = backlog.jobs[type] ?? NodeFacts.JobQueue()
