@@ -314,4 +314,28 @@ import Testing
         #expect(refusal(.forbidden) { try world.send(DeleteSchedule(address), by: user(["other"])) }.contains("'slow'"))
         try world.send(change, by: user(["slow", "other"], cancels: true))
     }
+
+    @Test(arguments: [
+        ("", ["12:01 running", "12:02 skipped×2"]),
+        (#","onFailure":"hold","overlap":"queue-all""#, ["12:01 running", "12:02 queued", "12:03 queued"]),
+        (#","onFailure":"continue""#, ["12:01 running", "12:02 running", "12:03 skipped"]),
+    ])
+    func `a failed run holds up later runs, unless the schedule continues`(options: String, story: [String]) throws {
+        try world.save(Self.minutely + options)
+        try world.pass(seconds: 70)
+
+        try world.fail()
+        try world.pass(seconds: 120)
+
+        #expect(try world.story == story)
+    }
+
+    @Test func `a schedule that continues starts a queued run as soon as the earlier one fails`() throws {
+        try world.save(Self.minutely + #","onFailure":"continue","overlap":"queue-all""#)
+        try world.pass(seconds: 190)
+
+        try world.fail()
+
+        #expect(try world.story == ["12:01 running", "12:02 running", "12:03 queued"])
+    }
 }

@@ -34,6 +34,7 @@ final class TestZones: TimeZoneRules {
 /// schedules of the end-to-end tests.
 final class TestEngine: RunEngine {
     let orders = Mutex<[StartOrder]>([])
+    let incidents = Mutex<Set<Key>>([])
     let failure = Mutex<(any Error)?>(nil)
 
     func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) -> Bool {
@@ -49,6 +50,8 @@ final class TestEngine: RunEngine {
     func cancel(_ instance: Key, in transaction: Transaction) throws {
         try Scheduler.instanceEnded(instance, as: .canceled, in: transaction)
     }
+
+    func hasIncident(_ instance: Key, in state: any GroupState) -> Bool { incidents.withLock { $0.contains(instance) } }
 
     func watchMessages(named name: String, tenantID: String, in transaction: Transaction) {}
 }
@@ -151,6 +154,13 @@ final class ScheduleWorld {
     func finish(as outcome: RunState = .completed) throws {
         let instance = try #require(try runs.first { $0.state == .running }?.instanceKey)
         try engineStep { try Scheduler.instanceEnded(instance, as: outcome, in: $0) }
+    }
+
+    /// Raises an incident in the instance of the newest run.
+    func fail() throws {
+        let instance = try #require(try runs.last { $0.state == .running }?.instanceKey)
+        engine.incidents.withLock { _ = $0.insert(instance) }
+        try engineStep { try Scheduler.instanceFailed(instance, in: $0) }
     }
 
     /// Time passes while the leader is there.

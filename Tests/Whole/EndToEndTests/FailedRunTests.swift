@@ -31,7 +31,7 @@ import Testing
     private static func endJob(by outcome: String, _ body: String, _ user: Account) async throws {
         let job = try await eventually("a job", within: .seconds(60)) {
             let request = #"{"type":"send","timeout":36000000,"maxJobsToActivate":1,"requestTimeout":-1}"#
-            return try await user.call("POST", "/v2/jobs/activation", request).member("jobs")?.arrayValue?.first
+            return try await user.call("POST", "/v2/jobs/activation", request)["jobs"].arrayValue?.first
         }
         try await user.call("POST", "/v2/jobs/\(job.text("jobKey"))/\(outcome)", body)
     }
@@ -50,6 +50,22 @@ import Testing
             let runs = try await ScheduleTests.expectRuns("RUNNING SKIPPED", of: "export", user)
             try await Self.awaitAlarm(isOpen: true, user)
             try await user.client("cancel", runs[0].text("processInstanceKey"))
+            try await Self.awaitAlarm(isOpen: false, user)
+        }
+    }
+
+    @Test func `a schedule that continues starts its queued run, whose success clears the alarm`() async throws {
+        try await Self.withSchedule(#""overlap":"queue-one","onFailure":"continue""#) { user in
+            try await Self.moveClock(of: user, toMinute: 60)
+            try await ScheduleTests.expectRuns("RUNNING QUEUED", of: "export", user)
+
+            try await Self.endJob(by: "failure", #"{"retries":0}"#, user)
+
+            try await ScheduleTests.expectRuns("RUNNING RUNNING", of: "export", user)
+            try await Self.awaitAlarm(isOpen: true, user)
+            try await Self.moveClock(of: user, toMinute: 65)
+            try await Self.endJob(by: "completion", "{}", user)
+            try await ScheduleTests.expectRuns("RUNNING COMPLETED", of: "export", user)
             try await Self.awaitAlarm(isOpen: false, user)
         }
     }

@@ -13,6 +13,9 @@ package protocol RunEngine: Sendable {
     /// Begins to end an instance. Its end is told like any other, perhaps before this returns.
     func cancel(_ instance: Key, in transaction: Transaction) throws
 
+    /// Whether the instance, or one that it has called, has an open incident.
+    func hasIncident(_ instance: Key, in state: any GroupState) throws -> Bool
+
     /// From now on schedules are to hear of messages with this name, whichever group they are published in.
     func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws
 }
@@ -65,6 +68,15 @@ extension Scheduler {
         let runs = try transaction.state.rows(RunRecord.self).scan(RunRecord.ofInstance, [.key(instance)], limit: 1)
         guard let run = runs.first, let schedule = try LiveSchedule(run.scheduleKey, in: transaction) else { return }
         try schedule.end(run, as: state)
+        try schedule.save()
+    }
+
+    /// An instance, or one that it has called, has a new incident. That may let a queued run start.
+    package static func instanceFailed(_ instance: Key, in transaction: Transaction) throws {
+        let runs = try transaction.state.rows(RunRecord.self).scan(RunRecord.ofInstance, [.key(instance)], limit: 1)
+        guard let run = runs.first, let schedule = try LiveSchedule(run.scheduleKey, in: transaction),
+            schedule.progress.queued > 0, schedule.continuesAfterFailure
+        else { return }
         try schedule.save()
     }
 

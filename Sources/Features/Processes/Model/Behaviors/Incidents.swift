@@ -3,6 +3,7 @@ extension Execution {
     @discardableResult
     func raise(_ failure: StepFailure, at record: ElementInstanceRecord, job: JobRecord?) throws -> Key {
         let key = newKey()
+        let owner = try instance(record.processInstanceKey).record
         try emit(
             IncidentCreated(
                 IncidentRecord(
@@ -15,10 +16,11 @@ extension Execution {
                     elementInstanceKey: record.key,
                     processInstanceKey: record.processInstanceKey,
                     jobKey: job?.key,
-                    tenantID: try instance(record.processInstanceKey).record.tenantID
+                    tenantID: owner.tenantID
                 )
             )
         )
+        try environment.observer?.incidentRaised(under: owner.rootInstanceKey, in: transaction)
         return key
     }
 }

@@ -4,6 +4,9 @@ package protocol EngineObserver: Sendable {
     /// An instance that has tags, and that no other has called, has ended.
     func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws
 
+    /// An incident was raised in this instance, which no other has called, or in an instance below it.
+    func incidentRaised(under root: Key, in transaction: Transaction) throws
+
     /// A client has published a message.
     func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws
 }

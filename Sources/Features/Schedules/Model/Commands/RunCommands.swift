@@ -84,7 +84,7 @@ package struct RunSchedule: ScheduleCommand {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let schedule = try schedule(in: transaction)
         let running = schedule.progress.running
-        guard running < (ignoresOverlap ? RunLimits.most : schedule.row.limits.running) else {
+        guard try schedule.hasFewerRunning(than: ignoresOverlap ? RunLimits.most : schedule.row.limits.running) else {
             throw Rejection(
                 .invalidState,
                 "Expected room for another run of '\(target.name)', but \(running) of them did not end yet; wait, "

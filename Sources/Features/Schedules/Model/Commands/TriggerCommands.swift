@@ -97,7 +97,7 @@ package struct DeliverWebhook: ScheduleCommand {
         if try schedule.isRepetition(run) {
             try schedule.noteRepetition(run)
         } else {
-            guard schedule.hasRoom || row.limits.queued == 0 else { throw schedule.queueIsFull }
+            guard try schedule.hasRoom || row.limits.queued == 0 else { throw schedule.queueIsFull }
             // A request that somebody has recorded is known for as long as its timestamp would pass.
             let memory = max(try ScheduleDefinition(row.definition).memory, 2 * Self.tolerance + 1)
             answer.outcome = try schedule.deliver(run, remembering: memory) == nil ? .skipped : .created
@@ -182,7 +182,7 @@ package struct OfferFile: ScheduleCommand {
             (own.outcome, own.expiresAt) = (.completed, transaction.now + DeliveryRecord.longestMemory * 1_000)
             try transaction.emit(DeliverySaved(own))
             verdict = FileVerdict(.done)
-        } else if schedule.hasRoom {
+        } else if try schedule.hasRoom {
             try schedule.deliver(run, remembering: ScheduleDefinition(schedule.row.definition).memory, claim: claim)
         }
         try schedule.save()

@@ -4,6 +4,12 @@ import StateMachine
 
 /// What a user says of a schedule (docs/schedules.md). It is kept as the JSON that was written, and read from there.
 struct ScheduleDefinition {
+    /// Whether a run that waits at an incident counts for the overlap policy.
+    enum FailurePolicy: String, CaseIterable {
+        case hold
+        case `continue`
+    }
+
     static let byteLimit = 64 << 10
     /// The variable that tells an instance which run it is.
     static let runVariable = "schedule"
@@ -12,7 +18,7 @@ struct ScheduleDefinition {
     private static let causes = Timing.rules + Triggers.all.map { $0.kind }
     private static let properties =
         ["description", "processDefinitionId", "processDefinitionVersion", "variables"] + causes + timeOptions
-        + RunLimits.options + ["rememberFor"]
+        + RunLimits.options + ["rememberFor", "onFailure"]
 
     /// Nil will do for a preview.
     let processID: String?
@@ -24,6 +30,7 @@ struct ScheduleDefinition {
     let memory: Int64
     let misfire: Misfire
     let limits: RunLimits
+    let onFailure: FailurePolicy
     /// The rule in a few words, for lists.
     let summary: String
     private let jitter: Int64
@@ -48,6 +55,7 @@ struct ScheduleDefinition {
         misfire = try Misfire(given)
         jitter = try given.seconds("jitter", atMost: Zone.day) ?? 0
         limits = try RunLimits(given, losesNone: trigger != nil)
+        onFailure = try given.word("onFailure") ?? FailurePolicy.hold
         summary = trigger?.source ?? "\(cause) \(given[cause]?.stringValue ?? "") \(timing?.zone ?? "")"
     }
 

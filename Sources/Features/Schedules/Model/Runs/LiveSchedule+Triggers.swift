@@ -94,7 +94,7 @@ extension LiveSchedule {
             try leaveOut(run, as: .failed, reason: "the message has more than \(Self.payloadLimit) bytes")
         } else if try id != nil && isRepetition(run) {
             try noteRepetition(run)
-        } else if id == nil || !hasRoom {
+        } else if try id == nil || !hasRoom {
             try admit(run)
         } else {
             try deliver(run, remembering: (try? ScheduleDefinition(row.definition))?.memory ?? Zone.day)

@@ -32,7 +32,7 @@ final class LiveSchedule {
                 progress.over -= 1
             }
         }
-        progress.dueAt = canGoOn ? min(now, progress.wakesAt ?? now) : progress.wakesAt
+        progress.dueAt = try canGoOn ? min(now, progress.wakesAt ?? now) : progress.wakesAt
         guard progress != row.progress else { return }
         try transaction.emit(ScheduleAdvanced(key: row.key, progress: progress))
         row.progress = progress
@@ -65,7 +65,22 @@ final class LiveSchedule {
 
     /// Whether the overlap policy takes another run.
     var hasRoom: Bool {
-        row.limits.cancelsOthers || progress.running + progress.queued < row.limits.running + row.limits.queued
+        get throws {
+            if row.limits.cancelsOthers { return true }
+            return try hasFewerRunning(than: row.limits.running + row.limits.queued - progress.queued)
+        }
+    }
+
+    var continuesAfterFailure: Bool { (try? ScheduleDefinition(row.definition))?.onFailure == .continue }
+
+    /// With `onFailure: continue`, runs that wait at an incident do not count, unless too many have piled up.
+    func hasFewerRunning(than limit: Int64) throws -> Bool {
+        if progress.running < limit { return true }
+        guard limit > 0, progress.running < RunLimits.most, continuesAfterFailure else { return false }
+        let engine = try transaction.runtime(Scheduler.self).engine
+        let instances = try state.runs(RunRecord.running, of: row.key).compactMap(\.instanceKey)
+        let failed = try instances.filter { try engine.hasIncident($0, in: state) }
+        return progress.running - Int64(failed.count) < limit
     }
 
     /// Has a run wait for its turn, or skips it, as the overlap policy says.
@@ -73,7 +88,7 @@ final class LiveSchedule {
     /// - Returns: the key of its row, if it waits.
     @discardableResult
     func admit(_ run: RunRecord) throws -> Key? {
-        guard hasRoom else {
+        guard try hasRoom else {
             // An event for which a queue has no room is lost against its owner's wish: that is worth an alarm.
             let hasQueue = row.limits.queued > 0
             let reason = hasQueue ? "the queue is full" : "an earlier run has not ended"
@@ -124,15 +139,17 @@ final class LiveSchedule {
 
     /// Whether a run that waits can start, or can have others make way.
     private var canGoOn: Bool {
-        progress.state != .paused && progress.queued > 0
-            && (progress.mustCancel || progress.running < row.limits.running)
+        get throws {
+            guard progress.state != .paused, progress.queued > 0 else { return false }
+            return try progress.mustCancel || hasFewerRunning(than: row.limits.running)
+        }
     }
 
     /// Starts the run that has waited longest, if it is its turn. Only one: a refusal takes back the whole transaction.
     ///
     /// - Parameter refusal: why this was just refused.
     func startNext(refusal: String?) throws {
-        guard canGoOn, let run = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
+        guard try canGoOn, let run = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
         let mustCancel = progress.mustCancel
         progress.mustCancel = false
         if let refusal { return try end(run, as: .failed, reason: String(refusal.unicodeScalars.prefix(500))) }
@@ -142,7 +159,7 @@ final class LiveSchedule {
             }
         }
         // The engine may have changed the queue.
-        guard canGoOn, let next = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
+        guard try canGoOn, let next = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
         try start(next)
     }
 

@@ -1,6 +1,7 @@
 import FEEL
 import Identifiers
 import ProcessEngine
+import Records
 import StateMachine
 
 /// Connects schedules to the engine, which knows nothing of them. Schedules have the engine execute the commands that
@@ -44,6 +45,16 @@ struct ScheduledInstances: RunEngine {
         _ = try Command.cancelInstance(instance).content.execute(in: transaction, as: Self.request)
     }
 
+    func hasIncident(_ instance: Key, in state: any GroupState) throws -> Bool {
+        func isStopped(_ key: Key) throws -> Bool {
+            try state.rows(IncidentRecord.self).scan(IncidentRecord.process, [.key(key), .integer(0)], limit: 1)
+                .first != nil
+        }
+        if try isStopped(instance) { return true }
+        return try state.rows(ProcessInstanceRecord.self).scan(ProcessInstanceRecord.root, [.key(instance)])
+            .contains { try $0.state == .active && isStopped($0.key) }
+    }
+
     func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws {
         try Engine.watchMessages(named: name, tenantID: tenantID, in: transaction)
     }
@@ -61,6 +72,10 @@ extension ScheduledInstances: EngineObserver {
     func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws {
         guard tags.contains(where: { $0.hasPrefix(StartOrder.tagPrefix) }) else { return }
         try Scheduler.instanceEnded(key, as: state(of: key, in: transaction), in: transaction)
+    }
+
+    func incidentRaised(under root: Key, in transaction: Transaction) throws {
+        try Scheduler.instanceFailed(root, in: transaction)
     }
 
     func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws {
