@@ -25,6 +25,13 @@ package struct JobArgument: Sendable {
         case object([JobArgument])
     }
 
+    /// A syntax in which the values that a bundle places with `${{ }}` have to be escaped.
+    package enum Syntax: Sendable {
+        case url
+        /// A program and its first arguments. Further ones are in the argument with this name.
+        case commandLine(continuedIn: String)
+    }
+
     package let name: String
     package let type: ValueType
     /// One line of Markdown, for editors and the reference.
@@ -38,6 +45,7 @@ package struct JobArgument: Sendable {
     package private(set) var internalWords: [String] = []
     /// Whether a bundle's words and members are checked at deployment. The runner always checks them.
     package private(set) var isCheckedAtDeployment = true
+    package private(set) var syntax: Syntax?
 
     package init(_ name: String, _ type: ValueType, _ summary: String, default defaultValue: JSONValue? = nil) {
         self.name = name
@@ -50,6 +58,8 @@ package struct JobArgument: Sendable {
 
     /// For arguments that a release has deployed unchecked: such bundles must still deploy.
     package var checkedOnlyAtRunTime: JobArgument { changed { $0.isCheckedAtDeployment = false } }
+
+    package func written(as syntax: Syntax) -> JobArgument { changed { $0.syntax = syntax } }
 
     package func oneOf(_ group: String) -> JobArgument { changed { $0.group = group } }
 

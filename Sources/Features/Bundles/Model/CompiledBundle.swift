@@ -18,6 +18,8 @@ package struct CompiledBundle: Hashable, Sendable {
     package var stepIDs: [String]
     /// BPMN with its diagram, in UTF-8.
     package var model: [UInt8]
+    /// Risks that do not prevent a deployment, each with its file and line.
+    package var warnings: [String] = []
 
     /// - Parameters:
     ///   - fileName: for findings only.

@@ -48,7 +48,7 @@ package struct DeployCommand: AsyncParsableCommand {
         }
     }
 
-    /// The form of all files, each under its base name; two files of one name are refused.
+    /// The form of all files, each under its base name; two files of one name are refused. Prints their warnings.
     package static func form(
         of paths: [String],
         tenantID: String?,
@@ -60,7 +60,9 @@ package struct DeployCommand: AsyncParsableCommand {
             guard !files.contains(where: { $0.name == name }) else {
                 throw .usage("two files are named \(name); rename one, or deploy them separately")
             }
-            files.append(MultipartForm.File(name: name, content: try read(path)))
+            let content = try read(path)
+            LintCommand.warn(of: content, in: path)
+            files.append(MultipartForm.File(name: name, content: content))
         }
         return MultipartForm(files: files, tenantID: tenantID)
     }

@@ -40,11 +40,19 @@ package struct LintCommand: ParsableCommand {
             for file in files {
                 let content = try FileContents.read(file, limit: FileContents.deploymentBytesLimit)
                 let lines = Self.lines(for: content, of: file, isJSON: isJSON)
+                Self.warn(of: content, in: file)
                 count += lines.count
                 try Console.lines(lines)
             }
         }
         if count > 0 { throw ExitCode(ClientFailure.Code.refused.rawValue) }
+    }
+
+    /// Prints the warnings of a bundle to standard error. They do not change the exit code.
+    static func warn(of content: [UInt8], in file: String) {
+        guard BundleFile.isNamed(file) else { return }
+        let bundle = try? CompiledBundle.compile(content, fileName: file, jobs: BuiltInJobs.declarations)
+        for warning in bundle?.warnings ?? [] { Console.note(TerminalText.sanitized(warning)) }
     }
 
     /// What is wrong with one file, a line each.

@@ -9,9 +9,8 @@ extension HTTPJob: BuiltInJob {
         needs: .host,
         shorthand: ("url", nil),
         arguments: [
-            JobArgument("url", .text, "The address. With a connection: a path below the connection's `url`.").oneOf(
-                "address"
-            ),
+            JobArgument("url", .text, "The address. With a connection: a path below the connection's `url`.")
+                .oneOf("address").written(as: .url),
             JobArgument("connection", .connection, "A connection of the type `http`: the base URL and credentials.")
                 .oneOf("address"),
             JobArgument("method", .text, "Unless given, `GET`, or `POST` if there is a body."),

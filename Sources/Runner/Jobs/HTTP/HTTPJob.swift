@@ -63,7 +63,7 @@ struct HTTPJob {
             text =
                 path.isEmpty ? base + text : "\(base.dropLast(base.hasSuffix("/") ? 1 : 0))/\(text.drop { $0 == "/" })"
         }
-        guard let url = URL(string: text) else { throw with.mismatch("url", expected: "an address") }
+        guard let url = URL(typed: text) else { throw with.mismatch("url", expected: "an address") }
         return url
     }
 
@@ -186,21 +186,5 @@ struct HTTPJob {
                 return (response, url)
             }
         }
-    }
-}
-
-extension URL {
-    /// For logs: without the query, where keys often stand.
-    fileprivate var shown: String { String(absoluteString.prefix { $0 != "?" }) }
-
-    /// With these parameters in place of those of the same names.
-    func setting(_ parameters: [(name: String, value: String)]) -> URL {
-        guard !parameters.isEmpty, var parts = URLComponents(url: self, resolvingAgainstBaseURL: true) else {
-            return self
-        }
-        let added = parameters.map { URLQueryItem(name: $0.name.percentEncoded, value: $0.value.percentEncoded) }
-        let kept = (parts.percentEncodedQueryItems ?? []).filter { old in !added.contains { $0.name == old.name } }
-        parts.percentEncodedQueryItems = kept + added
-        return parts.url ?? self
     }
 }

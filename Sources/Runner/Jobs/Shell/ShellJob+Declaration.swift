@@ -13,8 +13,8 @@ extension ShellJob: BuiltInJob {
             JobArgument(
                 "command",
                 .list(.scalar),
-                "The program and its arguments. No shell is added, so values stay literal unless the program is a shell."
-            ).oneOf("program"),
+                "The program and its arguments. No shell is added."
+            ).oneOf("program").written(as: .commandLine(continuedIn: "arguments")),
             JobArgument("script", .script, "A script for `/bin/sh -c`. The runner must allow `/bin/sh`.").oneOf(
                 "program"
             ),

@@ -145,7 +145,7 @@ extension Compiler {
     /// A text with `${{ … }}` inside. A part without a value stops the run: a path with a hole in it can do harm.
     private mutating func template(_ text: String, at node: YAMLNode) -> Formula {
         var rest = text[...]
-        var parts: [Formula] = []
+        var template = Escaping.Template()
         while let open = rest.firstRange(of: "${{") {
             guard let close = rest[open.upperBound...].firstRange(of: "}}") else {
                 let message = "Expected '}}' behind '${{', but got none."
@@ -157,11 +157,12 @@ extension Compiler {
             if open.lowerBound == text.startIndex, close.upperBound == text.endIndex { return part }
             let cause = Formula(text: "\(inside.trimmed) has no value").source
             part.source = "string(assert(\(part.source), \(part.source) != null, \(cause)))"
-            if open.lowerBound > rest.startIndex { parts.append(Formula(text: String(rest[..<open.lowerBound]))) }
-            parts.append(part)
+            template.texts.append(String(rest[..<open.lowerBound]))
+            template.values.append(part)
             rest = rest[close.upperBound...]
         }
-        if !rest.isEmpty { parts.append(Formula(text: String(rest))) }
+        template.texts.append(String(rest))
+        let parts = self.escapings[node.position]?.parts(of: template) ?? template.parts
         return Formula(source: "string join([" + parts.map(\.source).joined(separator: ", ") + "])", of: parts)
     }
 }

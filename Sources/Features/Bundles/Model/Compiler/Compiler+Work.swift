@@ -44,6 +44,12 @@ extension Compiler {
     // MARK: Jobs
 
     private mutating func builtIn(_ job: JobDeclaration, _ node: YAMLNode, _ step: Step) -> Block {
+        for argument in job.publicArguments {
+            let shorthand = node.items == nil ? job.shorthand.text : job.shorthand.list
+            let isWhole = node.entries == nil && argument.name == shorthand
+            if let value = isWhole ? node : node[argument.name] { self.planEscaping(of: value, as: argument, in: node) }
+        }
+        defer { self.escapings = [:] }
         var arguments = self.entries(node)
         if node.entries == nil, let name = node.items == nil ? job.shorthand.text : job.shorthand.list {
             arguments = [(name, node.items == nil ? self.text(node) : self.value(node))]

@@ -26,6 +26,9 @@ struct Compiler {
     /// The key of the handler whose steps are being read.
     var handler: String?
     var hasUndo = false
+    /// For the templates of the job that is being read, by their position in the file.
+    var escapings: [[Int]: Escaping] = [:]
+    var warnings: [String] = []
 
     var vocabulary: Vocabulary { self.findings.vocabulary }
 
@@ -57,6 +60,7 @@ struct Compiler {
         )
         bundle.name = self.bundleName
         bundle.stepIDs = self.workIDs
+        bundle.warnings = self.warnings
         bundle.model = ModelWriter.file(process: process, id: bundle.name, content: content, roots: self.roots)
         self.check(model: bundle.model, of: root)
         return bundle

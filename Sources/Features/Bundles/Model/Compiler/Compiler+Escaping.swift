@@ -1,0 +1,61 @@
+import JobSchema
+
+/// Finds the templates among a job's arguments whose values need escaping.
+extension Compiler {
+    private static let shells: Set<Substring> = ["sh", "bash", "dash", "ash", "ksh", "zsh"]
+
+    /// - Parameter job: all arguments of the job.
+    mutating func planEscaping(of node: YAMLNode, as argument: JobArgument, in job: YAMLNode) {
+        switch argument.syntax {
+        case .url?: self.escapings[node.position] = .url
+        case .commandLine(let more)?:
+            if node.isComputed, node.scalar?.contains("\"-c\"") == true { self.warnOfComputedScript(at: node) }
+            let words = (node.items ?? []) + (job[more]?.items ?? [])
+            guard let script = Self.script(in: words), script.isComputed else { return }
+            // ssh joins its arguments, and another shell parses them again.
+            if script.isExpression || words.first.map(Self.program) == "ssh" {
+                self.warnOfComputedScript(at: script)
+            } else {
+                self.escapings[script.position] = .shell
+            }
+        case nil: if case .script = argument.type, node.isComputed { self.warnOfComputedScript(at: node) }
+        }
+    }
+
+    private mutating func warnOfComputedScript(at node: YAMLNode) {
+        let warning =
+            "\(self.findings.fileName):\(node.line): warning: The script is computed, so a value in it can run as a "
+            + "command. Write a fixed script, pass values in 'arguments', and read them as \"$1\"."
+        if !self.warnings.contains(warning) { self.warnings.append(warning) }
+    }
+
+    private static func program(_ word: YAMLNode) -> Substring { word.scalar?.split(separator: "/").last ?? "" }
+
+    /// The word that a shell runs because of `-c`. The shell may follow a program like `env`, `sudo` or `timeout`.
+    private static func script(in words: [YAMLNode]) -> YAMLNode? {
+        for start in words.indices where Self.shells.contains(Self.program(words[start])) {
+            var (rest, readsScript) = (words.dropFirst(start + 1), false)
+            while let word = rest.first, !word.isComputed, let option = word.scalar,
+                option.hasPrefix("-") || option.hasPrefix("+")
+            {
+                let letters = option.hasPrefix("--") ? "" : option
+                readsScript = readsScript || letters.contains("c")
+                let hasValue = letters.hasSuffix("o") || letters.hasSuffix("O") || option == "--rcfile"
+                rest = rest.dropFirst(hasValue ? 2 : 1)
+            }
+            if readsScript { return rest.first }
+        }
+        return nil
+    }
+}
+
+extension YAMLNode {
+    var position: [Int] { [self.line, self.column] }
+
+    /// Whether one expression gives all of it.
+    fileprivate var isExpression: Bool {
+        let text = (self.scalar ?? "")[...].trimmed
+        return self.isComputed && !self.isTemplate
+            || text.hasPrefix("${{") && text.firstRange(of: "}}")?.upperBound == text.endIndex
+    }
+}

@@ -1,0 +1,99 @@
+/// Keeps the values of a template from being read as part of the text around them. All of it compiles to FEEL, so
+/// runners of every release get arguments that they know.
+enum Escaping {
+    case url
+    case shell
+
+    /// A template: a text before each value, and one after the last.
+    struct Template {
+        var texts: [String] = []
+        /// Each gives a text.
+        var values: [Formula] = []
+
+        var parts: [Formula] {
+            self.texts.indices.flatMap { index -> [Formula] in
+                (self.texts[index].isEmpty ? [] : [Formula(text: self.texts[index])])
+                    + self.values.dropFirst(index).prefix(1)
+            }
+        }
+    }
+
+    func parts(of template: Template) -> [Formula] {
+        switch self {
+        case .url: Self.url(template)
+        case .shell: Self.shell(template)
+        }
+    }
+
+    /// Only delimiters are encoded here. The runner encodes the characters that no URL may contain.
+    private static func url(_ template: Template) -> [Formula] {
+        var template = template
+        var before = ""
+        for index in template.values.indices {
+            before += template.texts[index]
+            let after = template.texts[index + 1]
+            let start = before.firstRange(of: "://")?.upperBound
+            let isInHost = start.map { !before[$0...].contains { "/?#".contains($0) } } ?? false
+            let isHostLabel = isInHost && (after.hasPrefix(".") || after.hasPrefix("-"))
+            // Such a value is the base of the address, or a part of the base.
+            if before.isEmpty || isInHost && !isHostLabel { continue }
+            var value = template.values[index]
+            let isSegmentStart = before.reversed().first { $0 != "." } == "/" && !before.contains("?")
+            if isSegmentStart, after.first(where: { $0 != "." }).map({ "/?#".contains($0) }) ?? true {
+                let isDots = "list contains([\".\", \"..\"], \(value.source))"
+                value = value.asserting("not(\(isDots))", "'.' and '..' cannot be segments of a URL")
+            }
+            for byte in "%/?#&+=;\\".utf8 {
+                let character = String(Unicode.Scalar(byte))
+                let pattern = character == "\\" ? "\\\\" : "[\(character)]"
+                value = value.replacing(pattern, with: "%" + String(byte, radix: 16, uppercase: true))
+            }
+            template.values[index] = value
+        }
+        return template.parts
+    }
+
+    /// The script first assigns each value to a variable, and then refers to it. A shell does not parse what it
+    /// expands, so a value stays text even where `ShellQuoting` misjudges the quotes around it.
+    private static func shell(_ template: Template) -> [Formula] {
+        var (assignments, script, quoting) = ([Formula](), [Formula](), ShellQuoting())
+        for (index, original) in template.values.enumerated() {
+            var (text, value) = (template.texts[index], original)
+            let name = "thalweg_value_\(index + 1)"
+            var reference = "${\(name)}"
+            let (context, isEscaped) = quoting.read(text)
+            switch context {
+            case .plain:
+                if isEscaped { text.removeLast() }
+                reference = "\"\(reference)\""
+            case .singleQuotes: reference = "'\"\(reference)\"'"
+            case .dollarQuotes: reference = "'\"\(reference)\"$'"
+            case .doubleQuotes, .document, .comment: if isEscaped { text += "\\" }
+            case .arithmetic:
+                // Bash evaluates the text of a variable here.
+                let isNumber = "matches(\(value.source), \"^ *[-+]?[0-9][0-9a-fA-FxX.]* *$\")"
+                value = value.asserting(isNumber, "a value in shell arithmetic must be a number")
+            case .literalDocument(let end):
+                // Nothing is expanded here, and only its last line ends the document.
+                let lines = #""\n" + "# + value.replacing("\t", with: "").source + #" + "\n""#
+                let hasEnd = "contains(\(lines), \(Formula(text: "\n\(end)\n").source))"
+                script += [Formula(text: text), value.asserting("not(\(hasEnd))", "a value contains the line \(end)")]
+                continue
+            }
+            assignments += [Formula(text: "\(name)='"), value.replacing("'", with: "'\"'\"'"), Formula(text: "'; ")]
+            script.append(Formula(text: text + reference))
+        }
+        return assignments + script + [Formula(text: template.texts.last ?? "")]
+    }
+}
+
+extension Formula {
+    fileprivate func replacing(_ pattern: String, with text: String) -> Formula {
+        let source = "replace(\(self.source), \(Formula(text: pattern).source), \(Formula(text: text).source))"
+        return Formula(source: source, of: [self])
+    }
+
+    fileprivate func asserting(_ condition: String, _ cause: String) -> Formula {
+        Formula(source: "assert(\(self.source), \(condition), \(Formula(text: cause).source))", of: [self])
+    }
+}
