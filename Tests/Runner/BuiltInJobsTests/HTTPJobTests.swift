@@ -8,7 +8,7 @@ import Testing
 
 /// Against `shop.py`.
 @Suite(.timeLimit(.minutes(2))) struct HTTPJobTests {
-    private static func withShop(
+    static func withShop(
         hosts: [String] = ["127.0.0.1"],
         certificateAndKey: [String] = [],
         authorities: [String] = [],
@@ -82,7 +82,8 @@ import Testing
             let down = try await bench.failure("http", #"{"url":"\#(url)/api/status?is=503"}"#)
             let missing = try await bench.failure("http", #"{"url":"\#(url)/api/status?is=404"}"#)
             let accepted = try await bench.run("http", #"{"url":"\#(url)/api/status?is=404","accept":[404]}"#)
-            let silent = try await bench.failure("http", #"{"url":"http://127.0.0.1:1/"}"#)
+            let closed = try await bench.run("http", #"{"url":"\#(url)/closed"}"#).text("body")
+            let silent = try await bench.failure("http", #"{"url":"\#(closed)"}"#)
 
             #expect(busy.code == "HTTP_429" && !busy.isFinal && busy.backoff == .seconds(7))
             #expect(down.code == "HTTP_503" && (.seconds(3_400)...Duration.seconds(3_601)).contains(down.backoff))
@@ -142,8 +143,10 @@ import Testing
 
             #expect(try await moved(to: "echo") == .string("Bearer ***"))
             #expect(try await moved(to: url.replacing("127.0.0.1", with: "localhost")) == .null)
-            let refusal = await #expect(throws: JobFailure.self) { try await moved(to: "http://169.254.169.254/") }
-            #expect(refusal?.code == "NOT_ALLOWED")
+        }
+        try await Self.withShop { bench, url async throws in
+            let other = url.replacing("127.0.0.1", with: "localhost")
+            #expect(try await bench.failure("http", #"{"url":"\#(url)/api/moved?to=\#(other)"}"#).code == "NOT_ALLOWED")
         }
     }
 
@@ -153,10 +156,11 @@ import Testing
             #""headers":{"Host":"other"}"#, #""headers":{"A":"b\r\nC: d"}"#, #""method":"CONNECT""#,
         ])
     func `a job cannot take a connection's login elsewhere`(member: String) async throws {
-        try await Workbench.with(hosts: ["*"]) { bench async throws in
-            let attempt = try Workbench.attempt(connection: Self.bearer("http://127.0.0.1:1"))
+        try await Self.withShop(hosts: ["*"]) { bench, url async throws in
+            let attempt = try Workbench.attempt(connection: Self.bearer(url))
+            let with = "{\(member)}".replacing("http://other", with: url.replacing("127.0.0.1", with: "localhost"))
 
-            #expect(try await bench.failure("http", "{\(member)}", attempt).code == "INVALID")
+            #expect(try await bench.failure("http", with, attempt).code == "INVALID")
         }
     }
 

@@ -4,6 +4,7 @@ With a certificate and its key as arguments it serves HTTPS."""
 import base64
 import email.utils
 import json
+import socket
 import ssl
 import sys
 import threading
@@ -13,6 +14,9 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 tokens = []
 refused = set()
+# Bound, but not listening: connections to it are refused.
+closed = socket.socket()
+closed.bind(("127.0.0.1", 0))
 
 
 class Shop(BaseHTTPRequestHandler):
@@ -45,6 +49,8 @@ class Shop(BaseHTTPRequestHandler):
             self.answer(int(query["is"]), "sorry", Retry_After=query.get("wait", date))
         elif url.path == "/api/moved":
             self.answer(302, Location=query["to"])
+        elif url.path == "/closed":
+            self.answer(200, f"http://127.0.0.1:{closed.getsockname()[1]}/")
         elif url.path == "/api/pages":
             # The second page is refused once.
             if page == 2 and self.path not in refused:
