@@ -178,4 +178,23 @@ import Testing
 
         #expect((URL(string: address).flatMap { try? hosts.check($0) } != nil) == isAllowed)
     }
+
+    @Test func `OData pages are followed, and names may contain dots`() async throws {
+        try await Self.withShop { bench, url async throws in
+            let start = #"{"url":"\#(url)/api/odata","paging":{"items":"a.b.value""#
+            for way in ["", #","next":"@odata.nextLink""#] {
+                #expect(try await bench.run("http", "\(start)\(way)}}")["body"].compact == #"[null,"a/b eq 1","a/b eq 1"]"#)
+            }
+            #expect(try await bench.failure("http", #"\#(start),"next":"a.b"}}"#).code == "BAD_ANSWER")
+        }
+    }
+
+    @Test func `a URL may mix encoded and plain characters`() async throws {
+        try await Self.withShop { bench, url async throws in
+            let result = try await bench.run("http", #"{"url":"\#(url)/a%2Fb ü?q=1%262 ü[5%]"}"#)
+
+            #expect(result["body"]["query"].text("q") == "1&2 ü[5%]")
+            #expect(URL(typed: "http://[::1]:80/a%2Fb ü")?.absoluteString == "http://[::1]:80/a%2Fb%20%C3%BC")
+        }
+    }
 }

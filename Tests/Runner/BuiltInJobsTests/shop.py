@@ -51,6 +51,9 @@ class Shop(BaseHTTPRequestHandler):
             self.answer(302, Location=query["to"])
         elif url.path == "/closed":
             self.answer(200, f"http://127.0.0.1:{closed.getsockname()[1]}/")
+        elif url.path == "/api/odata":
+            link = f"odata?$filter=a%2Fb eq 1&page={page + 1}" if page < 3 else None
+            self.answer(200, {"a.b": {"value": [query.get("$filter")]}, "@odata.nextLink": link})
         elif url.path == "/api/pages":
             # The second page is refused once.
             if page == 2 and self.path not in refused:

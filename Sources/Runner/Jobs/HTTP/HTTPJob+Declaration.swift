@@ -37,7 +37,7 @@ extension HTTPJob: BuiltInJob {
             "next",
             .text,
             "The dotted path of the next page's URL. Without it, the header `Link` with `rel=\"next\"` is used. "
-                + "A name that contains a dot, such as `@odata.nextLink`, is not found, and paging stops."
+                + "Names may contain dots. OData's next link is followed if there is no other."
         ),
         JobArgument(
             "parameter",

@@ -5,6 +5,9 @@ import NIOHTTP1
 
 /// How one page of an answer leads to the next.
 struct Paging {
+    /// Where OData 4, 4.01, 3 and 2 name the next page.
+    private static let odataLinks = ["@odata.nextLink", "@nextLink", "odata.nextLink", "d.__next"]
+
     let limit: Int
     private let items: String
     private let next: String?
@@ -29,7 +32,14 @@ struct Paging {
                 isFinal: true
             )
         }
-        let pointer =
+        if let next, let found = Self.value(at: next, in: body),
+            found.objectValue?.members.isEmpty == false || found.arrayValue?.isEmpty == false
+        {
+            let text =
+                "\(quoted(next)) is \(found.kindName) on page \(page). Set 'paging.next' to the URL or cursor in it"
+            throw JobFailure("BAD_ANSWER", text, isFinal: true)
+        }
+        var pointer =
             if let next {
                 Self.value(at: next, in: body)?.scalarText
             } else if parameter != nil {
@@ -37,16 +47,28 @@ struct Paging {
             } else {
                 Self.nextLink(in: headers["Link"].joined(separator: ","))
             }
+        if pointer == nil, parameter == nil {
+            pointer = Self.odataLinks.compactMap { Self.value(at: $0, in: body)?.stringValue }.first
+        }
         guard let pointer, !pointer.isEmpty else { return (list, nil) }
         if let parameter { return (list, url.setting([(parameter, pointer)])) }
-        guard let address = URL(string: pointer, relativeTo: url) else {
+        guard let address = URL(typed: pointer, relativeTo: url) else {
             throw JobFailure("BAD_ANSWER", "Expected the address of the page after page \(page)", isFinal: true)
         }
         return (list, address.absoluteURL)
     }
 
+    /// A dot separates two names, or else is part of one.
     private static func value(at path: String, in body: JSONValue) -> JSONValue? {
-        path.split(separator: ".").reduce(body as JSONValue?) { $0?.objectValue?[String($1)] }
+        func find(_ names: ArraySlice<Substring>, in value: JSONValue) -> JSONValue? {
+            guard !names.isEmpty else { return value }
+            for last in names.indices {
+                guard let member = value.objectValue?[names[...last].joined(separator: ".")] else { continue }
+                if let found = find(names[(last + 1)...], in: member) { return found }
+            }
+            return nil
+        }
+        return find(path.split(separator: ".")[...], in: body)
     }
 
     /// RFC 8288: `<address>; rel="prev", <address>; rel="next"`.
