@@ -137,6 +137,7 @@ let systemLibraries: [Target] = [
     .system("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
     .system("CProcessor"),
     .system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev"),
+    .system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
     .system("CZstd", pkgConfig: "libzstd", apt: "libzstd-dev"),
 ]
 

@@ -197,4 +197,23 @@ import Testing
             #expect(URL(typed: "http://[::1]:80/a%2Fb ü")?.absoluteString == "http://[::1]:80/a%2Fb%20%C3%BC")
         }
     }
+
+    @Test func `a compressed response is decompressed, up to a limit`() async throws {
+        try await Self.withShop { bench, url async throws in
+            func with(_ way: String, _ more: String = "") -> String { #"{"url":"\#(url)/api/compressed?as=\#(way)"\#(more)}"# }
+            for way in ["gzip", "members", "zlib", "raw", "mislabelled", "none"] {
+                #expect(try await bench.run("http", with(way))["body"].compact == "[7,7]", "\(way)")
+            }
+            #expect(try await bench.run("http", with("empty"))["body"] == .null)
+            #expect(try await bench.failure("http", with("cut")).code == "NETWORK")
+            #expect(try await bench.failure("http", with("br")).code == "NOT_SUPPORTED")
+
+            let large = "gzip&count=1000000"
+            #expect(try await bench.failure("http", with(large)).code == "TOO_LARGE")
+            #expect(try await bench.failure("http", with(large, #","saveTo":"a","maxMegabytes":2"#)).code == "TOO_LARGE")
+            #expect(bench.names.isEmpty)
+            #expect(try await bench.run("http", with(large, #","saveTo":"a""#)).integer("bytes") == 3_000_000)
+            #expect(try await bench.run("http", with(large, #","saveTo":"a.gz""#))["bytes"].int64Value ?? .max < 9_000)
+        }
+    }
 }

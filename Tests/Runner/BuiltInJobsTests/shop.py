@@ -3,6 +3,7 @@
 With a certificate and its key as arguments it serves HTTPS."""
 import base64
 import email.utils
+import gzip
 import json
 import socket
 import ssl
@@ -10,6 +11,7 @@ import sys
 import threading
 import time
 import urllib.parse
+import zlib
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 tokens = []
@@ -21,9 +23,9 @@ closed.bind(("127.0.0.1", 0))
 
 class Shop(BaseHTTPRequestHandler):
     def answer(self, status, body=None, **headers):
-        data = json.dumps(body).encode()
+        data = body if isinstance(body, bytes) else json.dumps(body).encode()
         self.send_response(status)
-        for name, value in (headers | {"Content_Type": "application/json", "Content_Length": len(data)}).items():
+        for name, value in ({"Content_Type": "application/json", "Content_Length": len(data)} | headers).items():
             self.send_header(name.replace("_", "-"), value)
         self.end_headers()
         self.wfile.write(data)
@@ -54,6 +56,20 @@ class Shop(BaseHTTPRequestHandler):
         elif url.path == "/api/odata":
             link = f"odata?$filter=a%2Fb eq 1&page={page + 1}" if page < 3 else None
             self.answer(200, {"a.b": {"value": [query.get("$filter")]}, "@odata.nextLink": link})
+        elif url.path == "/api/compressed":
+            data = json.dumps([7] * int(query.get("count", 2))).encode()
+            coding, data = {
+                "gzip": ("gzip", gzip.compress(data)),
+                "members": ("GZIP", gzip.compress(data[:2]) + gzip.compress(data[2:])),
+                "zlib": ("deflate", zlib.compress(data)),
+                "raw": ("deflate", zlib.compress(data)[2:-4]),
+                "mislabelled": ("gzip", data),
+                "none": ("none", data),
+                "empty": ("gzip", b""),
+                "cut": ("gzip", gzip.compress(data)[:-5]),
+                "br": ("br", data),
+            }[query["as"]]
+            self.answer(200, data, Content_Encoding=coding)
         elif url.path == "/api/pages":
             # The second page is refused once.
             if page == 2 and self.path not in refused:

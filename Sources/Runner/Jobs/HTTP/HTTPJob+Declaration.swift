@@ -24,6 +24,12 @@ extension HTTPJob: BuiltInJob {
                 .text,
                 "Writes the body to this file instead of the result. With `paging`: one JSON item per line."
             ),
+            JobArgument(
+                "maxMegabytes",
+                .integer(1...1 << 30),
+                "With `saveTo`: the limit on the decompressed size of a compressed body.",
+                default: .int(1_024)
+            ),
         ]
     )
 

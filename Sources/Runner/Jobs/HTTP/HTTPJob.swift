@@ -101,8 +101,17 @@ struct HTTPJob {
 
     /// Disks are written on other threads: a slow one must not hold up the leases of all jobs.
     private func save(_ response: HTTPClientResponse, from url: URL, in draft: FileDraft) async throws {
-        var waiting: [UInt8] = []
-        try await WebClient.read(response, from: url) { piece in
+        // Servers often label an archive with its compression, and its name says that it is wanted that way.
+        let staysCompressed = [".gz", ".tgz", ".br", ".zst"].contains { draft.target.path.lowercased().hasSuffix($0) }
+        let coding = staysCompressed ? nil : response.contentCoding
+        let isCompressed = coding.map(Inflater.codings.contains) ?? false
+        let limit = try with.requiredInteger("maxMegabytes")
+        var (waiting, size) = ([UInt8](), 0)
+        try await WebClient.read(response, from: url, coding: coding) { piece in
+            size += piece.count
+            guard !isCompressed || size <= limit << 20 else {
+                throw JobFailure.tooLarge("The response decompresses to more than \(limit) MiB. Raise 'maxMegabytes'")
+            }
             waiting += piece
             guard waiting.count >= 1 << 20 else { return }
             let bytes = exchange(&waiting, with: [])

@@ -99,10 +99,26 @@ final class WebClient: JobResource {
     }
 
     /// Hands over the body piece by piece.
-    static func read(_ response: HTTPClientResponse, from url: URL, _ take: ([UInt8]) async throws -> Void) async throws
-    {
+    ///
+    /// - Parameter coding: the content coding to undo.
+    static func read(
+        _ response: HTTPClientResponse,
+        from url: URL,
+        coding: String?,
+        _ take: ([UInt8]) async throws -> Void
+    ) async throws {
         do {
-            for try await buffer in response.body { try await take(Array(buffer.readableBytesView)) }
+            var inflater: Inflater?
+            for try await buffer in response.body {
+                if inflater == nil, let coding { inflater = try Inflater(coding: coding) }
+                guard let inflater else {
+                    try await take(Array(buffer.readableBytesView))
+                    continue
+                }
+                inflater.add(Array(buffer.readableBytesView))
+                while let piece = try inflater.next() { try await take(piece) }
+            }
+            if let rest = try inflater?.finish() { try await take(rest) }
         } catch {
             throw error as? JobFailure ?? failure(error, url)
         }
@@ -110,7 +126,7 @@ final class WebClient: JobResource {
 
     static func body(of response: HTTPClientResponse, from url: URL, limit: Int) async throws -> [UInt8] {
         var bytes: [UInt8] = []
-        try await read(response, from: url) { piece in
+        try await read(response, from: url, coding: response.contentCoding) { piece in
             bytes += piece
             guard bytes.count <= limit else {
                 throw JobFailure.tooLarge(
@@ -191,6 +207,10 @@ final class WebClient: JobResource {
 }
 
 extension HTTPClientResponse {
+    var contentCoding: String? {
+        headers[canonicalForm: "Content-Encoding"].map { $0.lowercased() }.last { $0 != "identity" }
+    }
+
     /// What `Retry-After` asks for, in seconds or as a date; at most a day.
     var retryAfter: Duration? {
         guard let text = headers.first(name: "Retry-After") else { return nil }

@@ -1,0 +1,6 @@
+#ifndef THALWEG_CZLIB_SHIM_H
+#define THALWEG_CZLIB_SHIM_H
+
+#include <zlib.h>
+
+#endif
