@@ -216,4 +216,20 @@ import Testing
             #expect(try await bench.run("http", with(large, #","saveTo":"a.gz""#))["bytes"].int64Value ?? .max < 9_000)
         }
     }
+
+    @Test func `a response is read in the charset that it declares`() async throws {
+        try await Self.withShop { bench, url async throws in
+            for (text, actual, label) in [
+                ("Größe", "latin-1", "ISO-8859-1"), ("5 €", "cp1252", "ISO-8859-1"), ("Größe", "utf-8", "ISO-8859-1"),
+                ("東京", "shift_jis", "Shift_JIS"), ("ü", "utf-16", ""), ("ü", "utf-8-sig", "utf-8"), ("ü", "utf-8", "odd"),
+            ] {
+                let address = "\(url)/api/text?is=\(text)&in=\(actual)&says=\(label)"
+                for more in ["", #","paging":{}"#] {
+                    let result = try await bench.run("http", #"{"url":"\#(address)"\#(more)}"#)
+                    #expect(result["body"] == .array([.string(text)]), "\(address)")
+                }
+                #expect(try await bench.failure("http", #"{"url":"\#(address)&status=400"}"#).text.contains(text))
+            }
+        }
+    }
 }

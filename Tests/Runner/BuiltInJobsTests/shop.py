@@ -70,6 +70,9 @@ class Shop(BaseHTTPRequestHandler):
                 "br": ("br", data),
             }[query["as"]]
             self.answer(200, data, Content_Encoding=coding)
+        elif url.path == "/api/text":
+            data = json.dumps([query["is"]], ensure_ascii=False).encode(query["in"])
+            self.answer(int(query.get("status", 200)), data, Content_Type=f'application/json; Charset="{query["says"]}"')
         elif url.path == "/api/pages":
             # The second page is refused once.
             if page == 2 and self.path not in refused:

@@ -85,7 +85,7 @@ struct HTTPJob {
         } else if let draft {
             try await save(first, from: url, in: draft)
         } else {
-            let bytes = try await WebClient.body(of: first, from: url, limit: JobLimits.resultBytes)
+            let bytes = try await text(of: first, from: url, limit: JobLimits.resultBytes)
             let isJSON = first.headers.first(name: "Content-Type")?.lowercased().contains("json") ?? false
             result.set(
                 "body",
@@ -97,6 +97,12 @@ struct HTTPJob {
             result.set("bytes", .count(try await onOwnThread { try draft.commit(overwrites: true) }))
         }
         return .object(result)
+    }
+
+    /// The body in UTF-8.
+    private func text(of response: HTTPClientResponse, from url: URL, limit: Int) async throws -> [UInt8] {
+        let bytes = try await WebClient.body(of: response, from: url, limit: limit)
+        return ResponseText.utf8(bytes, contentType: response.headers.first(name: "Content-Type"), attempt)
     }
 
     /// Disks are written on other threads: a slow one must not hold up the leases of all jobs.
@@ -130,7 +136,7 @@ struct HTTPJob {
         var (response, url, page) = (first, firstURL, 1)
         var (all, count, size) = ([JSONValue](), 0, 0)
         while true {
-            let bytes = try await WebClient.body(of: response, from: url, limit: Self.pageBytes)
+            let bytes = try await text(of: response, from: url, limit: Self.pageBytes)
             let (items, next) = try paging.read(bytes, headers: response.headers, at: url, page: page)
             let lines: [UInt8] = items.flatMap { $0.serialized() + [10] }
             (count, size) = (count + items.count, size + lines.count)
@@ -161,10 +167,10 @@ struct HTTPJob {
                 try await Task.sleep(for: wait)
                 continue
             }
-            let body = (try? await WebClient.body(of: response, from: url, limit: 64 << 10)) ?? []
+            let body = (try? await text(of: response, from: url, limit: 64 << 10)) ?? []
             let said = attempt.secrets.masked(String(decoding: body, as: UTF8.self)).prefix(500)
-            let text = "\(method) \(url.shown) was answered with \(status)" + (said.isEmpty ? "" : ": \(said)")
-            throw response.failure("HTTP_\(status)", text)
+            let message = "\(method) \(url.shown) was answered with \(status)" + (said.isEmpty ? "" : ": \(said)")
+            throw response.failure("HTTP_\(status)", message)
         }
     }
 
