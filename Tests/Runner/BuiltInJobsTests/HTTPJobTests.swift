@@ -183,7 +183,9 @@ import Testing
         try await Self.withShop { bench, url async throws in
             let start = #"{"url":"\#(url)/api/odata","paging":{"items":"a.b.value""#
             for way in ["", #","next":"@odata.nextLink""#] {
-                #expect(try await bench.run("http", "\(start)\(way)}}")["body"].compact == #"[null,"a/b eq 1","a/b eq 1"]"#)
+                #expect(
+                    try await bench.run("http", "\(start)\(way)}}")["body"].compact == #"[null,"a/b eq 1","a/b eq 1"]"#
+                )
             }
             #expect(try await bench.failure("http", #"\#(start),"next":"a.b"}}"#).code == "BAD_ANSWER")
         }
@@ -200,7 +202,9 @@ import Testing
 
     @Test func `a compressed response is decompressed, up to a limit`() async throws {
         try await Self.withShop { bench, url async throws in
-            func with(_ way: String, _ more: String = "") -> String { #"{"url":"\#(url)/api/compressed?as=\#(way)"\#(more)}"# }
+            func with(_ way: String, _ more: String = "") -> String {
+                #"{"url":"\#(url)/api/compressed?as=\#(way)"\#(more)}"#
+            }
             for way in ["gzip", "members", "zlib", "raw", "mislabelled", "none"] {
                 #expect(try await bench.run("http", with(way))["body"].compact == "[7,7]", "\(way)")
             }
@@ -210,8 +214,10 @@ import Testing
 
             let large = "gzip&count=1000000"
             #expect(try await bench.failure("http", with(large)).code == "TOO_LARGE")
-            #expect(try await bench.failure("http", with(large, #","saveTo":"a","maxMegabytes":2"#)).code == "TOO_LARGE")
-            #expect(bench.names.isEmpty)
+            #expect(
+                try await bench.failure("http", with(large, #","saveTo":"a","maxMegabytes":2"#)).code == "TOO_LARGE"
+            )
+            #expect(!bench.names.contains("a"))
             #expect(try await bench.run("http", with(large, #","saveTo":"a""#)).integer("bytes") == 3_000_000)
             #expect(try await bench.run("http", with(large, #","saveTo":"a.gz""#))["bytes"].int64Value ?? .max < 9_000)
         }
@@ -221,7 +227,8 @@ import Testing
         try await Self.withShop { bench, url async throws in
             for (text, actual, label) in [
                 ("Größe", "latin-1", "ISO-8859-1"), ("5 €", "cp1252", "ISO-8859-1"), ("Größe", "utf-8", "ISO-8859-1"),
-                ("東京", "shift_jis", "Shift_JIS"), ("ü", "utf-16", ""), ("ü", "utf-8-sig", "utf-8"), ("ü", "utf-8", "odd"),
+                ("東京", "shift_jis", "Shift_JIS"), ("ü", "utf-16", ""), ("ü", "utf-8-sig", "utf-8"),
+                ("ü", "utf-8", "odd"),
             ] {
                 let address = "\(url)/api/text?is=\(text)&in=\(actual)&says=\(label)"
                 for more in ["", #","paging":{}"#] {
@@ -229,6 +236,39 @@ import Testing
                     #expect(result["body"] == .array([.string(text)]), "\(address)")
                 }
                 #expect(try await bench.failure("http", #"{"url":"\#(address)&status=400"}"#).text.contains(text))
+            }
+        }
+    }
+
+    @Test func `a body may be a form, several parts or a file`() async throws {
+        try await Self.withShop { bench, url async throws in
+            func with(_ members: String) -> String { #"{"url":"\#(url)/api/upload",\#(members)}"# }
+            func sent(_ members: String) async throws -> String {
+                try await bench.run("http", with(members))["body"].compact
+            }
+            let end = String(repeating: "z", count: 40)
+            try bench.write("large.csv", String(repeating: "a", count: 3_000_000) + end)
+            try bench.write("a.csv", "a,b")
+            try bench.write("empty", "")
+
+            let form = try await sent(#""form":{"a b":"x&ü","n":[1,2],"none":null}"#)
+            let parts = try await sent(
+                #""multipart":{"a\"":1,"f":[{"file":"a.csv"},{"file":"empty","filename":"b"}],"j":{"value":[1]}}"#
+            )
+
+            #expect(form == #"["application/x-www-form-urlencoded",24,"a%20b=x%26%C3%BC&n=1&n=2"]"#)
+            let expected =
+                #"[["a%22",null,"text/plain","1"],["f","a.csv","text/csv","a,b"],"#
+                + #"["f","b","application/octet-stream",""],["j",null,"application/json","[1]"]]"#
+            #expect(parts == expected)
+            #expect(try await sent(#""bodyFile":"large.csv""#) == #"["text/csv",3000040,"\#(end)"]"#)
+            #expect(try await sent(#""bodyFile":"empty""#) == #"["application/octet-stream",0,""]"#)
+            for (members, code) in [
+                (#""bodyFile":"\#(bench.outside)/port""#, "NOT_ALLOWED"), (#""bodyFile":"missing""#, "NOT_FOUND"),
+                (#""multipart":{"f":{"file":"\#(bench.outside)/port"}}"#, "NOT_ALLOWED"),
+                (#""body":1,"form":{}"#, "INVALID"), (#""form":{"a":{}}"#, "INVALID"),
+            ] {
+                #expect(try await bench.failure("http", with(members)).code == code, "\(members)")
             }
         }
     }

@@ -2,6 +2,7 @@
 
 With a certificate and its key as arguments it serves HTTPS."""
 import base64
+import email.policy
 import email.utils
 import gzip
 import json
@@ -73,6 +74,15 @@ class Shop(BaseHTTPRequestHandler):
         elif url.path == "/api/text":
             data = json.dumps([query["is"]], ensure_ascii=False).encode(query["in"])
             self.answer(int(query.get("status", 200)), data, Content_Type=f'application/json; Charset="{query["says"]}"')
+        elif url.path == "/api/upload":
+            kind = self.headers["Content-Type"]
+            message = email.message_from_string(f"Content-Type: {kind}\r\n\r\n{body}", policy=email.policy.HTTP)
+            parts = [
+                [part.get_param("name", header="Content-Disposition"), part.get_filename(), part.get_content_type()]
+                + [part.get_payload()]
+                for part in message.iter_parts()
+            ]
+            self.answer(200, parts or [kind, len(body), body[-40:]])
         elif url.path == "/api/pages":
             # The second page is refused once.
             if page == 2 and self.path not in refused:

@@ -2,7 +2,7 @@ package import Glibc
 import Hashing
 
 /// A regular file that is read piece by piece.
-package struct FileSource {
+package struct FileSource: Sendable {
     package static let pieceBytes = 256 << 10
 
     package let file: Descriptor

@@ -17,6 +17,14 @@ extension HTTPJob: BuiltInJob {
             JobArgument("query", .map(.scalar), "Query parameters."),
             JobArgument("headers", .map(.scalar), "Request headers."),
             JobArgument("body", .any, "A string as is, anything else as JSON."),
+            JobArgument("form", .map(.any), "Instead of `body`: URL-encoded fields. A list repeats its field."),
+            JobArgument(
+                "multipart",
+                .map(.any),
+                "Instead of `body`: the parts of `multipart/form-data`. Each is a string, `{file: PATH}`, "
+                    + "`{value: ANY}` or a list of these. The objects may have `filename` and `contentType`."
+            ),
+            JobArgument("bodyFile", .text, "Instead of `body`: a file in an allowed folder."),
             JobArgument("accept", .list(.scalar), "Status codes other than 2xx that complete the job, like `[404]`."),
             JobArgument("paging", .object(pagingMembers), "Follows pages and joins their items.").checkedOnlyAtRunTime,
             JobArgument(

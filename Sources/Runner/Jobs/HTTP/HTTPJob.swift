@@ -21,15 +21,20 @@ struct HTTPJob {
     private let start: URL
     private let method: String
     private let accepted: [String]
+    private var body: RequestBody?
     private var headers: HTTPHeaders
 
     private var isRead: Bool { method == "GET" || method == "HEAD" }
 
-    init(_ with: JobArguments, _ context: JobContext) throws {
+    init(_ with: JobArguments, _ context: JobContext) async throws {
         self.with = with
         (web, folders, attempt) = (context.shared(WebClient.self), context.folders, context.attempt)
         start = try Self.address(with, attempt.connection).setting(with.pairs("query"))
-        method = try with.text("method")?.uppercased() ?? (with["body"] == nil ? "GET" : "POST")
+        let bodies = RequestBody.arguments.filter { with[$0] != nil }
+        guard bodies.count <= 1 else {
+            throw JobFailure.invalid("A request has one body. Give either '\(bodies[0])' or '\(bodies[1])'")
+        }
+        method = try with.text("method")?.uppercased() ?? (bodies.isEmpty ? "GET" : "POST")
         guard ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(method) else {
             throw JobFailure.invalid("Expected a method like GET or POST, but got \(quoted(method))")
         }
@@ -42,9 +47,14 @@ struct HTTPJob {
                 throw JobFailure.invalid("Expected a header that a job may set, on one line, but got \(quoted(name))")
             }
         }
-        if let body = with["body"], !headers.contains(name: "Content-Type") {
-            let type = body.stringValue == nil ? "application/json" : "text/plain; charset=utf-8"
-            headers.add(name: "Content-Type", value: type)
+        let make: @Sendable () throws -> RequestBody? = { try RequestBody.make(with, context.folders, context.attempt) }
+        body = if bodies == ["bodyFile"] || bodies == ["multipart"] { try await onOwnThread(make) } else { try make() }
+        if let body, !headers.contains(name: "Content-Type") {
+            headers.add(name: "Content-Type", value: body.contentType)
+        } else if bodies == ["multipart"], let body, let given = headers.first(name: "Content-Type") {
+            // Another subtype, such as multipart/related, still needs the boundary.
+            let boundary = String(body.contentType.drop { $0 != ";" })
+            headers.replaceOrAdd(name: "Content-Type", value: given + boundary)
         }
         if !headers.contains(name: "User-Agent") { headers.add(name: "User-Agent", value: "Thalweg") }
     }
@@ -188,7 +198,7 @@ struct HTTPJob {
             {
                 fields.replaceOrAdd(name: name, value: value)
             }
-            let response = try await web.send(method, url, fields, body: with["body"]?.contentBytes, attempt)
+            let response = try await web.send(method, url, fields, body: body, attempt)
             let status = response.status.code
             if page == 1 || status >= 300 { attempt.note("\(method) \(url.shown): \(status)") }
             if status == 401, isHome, attempt.connection?.settings["auth"] == "oauth2", !isRenewed {

@@ -83,18 +83,18 @@ final class WebClient: JobResource {
     func shutDown() async { try? await client.shutdown() }
 
     /// Sends one request. The attempt's time-out ends it, by cancelling the task.
-    func send(_ method: String, _ url: URL, _ headers: HTTPHeaders, body: [UInt8]?, _ attempt: Attempt) async throws
+    func send(_ method: String, _ url: URL, _ headers: HTTPHeaders, body: RequestBody?, _ attempt: Attempt) async throws
         -> HTTPClientResponse
     {
         try hosts.check(url)
         try attempt.check()
         var request = HTTPClientRequest(url: url.absoluteString)
         (request.method, request.headers) = (HTTPMethod(rawValue: method), headers)
-        request.body = body.map { .bytes(ByteBuffer(bytes: $0)) }
+        request.body = body?.content(attempt)
         do {
             return try await client.execute(request, deadline: .distantFuture)
         } catch {
-            throw Self.failure(error, url)
+            throw error as? JobFailure ?? Self.failure(error, url)
         }
     }
 
@@ -180,7 +180,7 @@ final class WebClient: JobResource {
         let (id, secret) = (connection.settings["clientId"] ?? "", connection.secrets["clientSecret"] ?? "")
         let headers = HTTPHeaders([
             Self.basic(id.percentEncoded, secret.percentEncoded, attempt),
-            ("Content-Type", "application/x-www-form-urlencoded"), ("Accept", "application/json"),
+            ("Content-Type", RequestBody.formType), ("Accept", "application/json"),
         ])
         let scope = connection.settings["scope"].map { "&scope=\($0.percentEncoded)" } ?? ""
         let asked = Attempt.now
@@ -188,7 +188,7 @@ final class WebClient: JobResource {
             "POST",
             url,
             headers,
-            body: Array("grant_type=client_credentials\(scope)".utf8),
+            body: RequestBody(Array("grant_type=client_credentials\(scope)".utf8), contentType: RequestBody.formType),
             attempt
         )
         let answer = (try? JSONParser.parse(await Self.body(of: response, from: url, limit: 1 << 20)))?.objectValue

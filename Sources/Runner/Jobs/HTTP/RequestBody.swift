@@ -1,0 +1,158 @@
+import AsyncHTTPClient
+import Hashing
+import JSON
+import JobKit
+import JobSchema
+import NIOCore
+import ProcessKit
+
+/// The body of a request. Files are streamed, and read anew each time that it is sent.
+struct RequestBody: Sendable {
+    fileprivate enum Segment: Sendable {
+        case bytes([UInt8])
+        case file(FileSource)
+    }
+
+    /// The arguments that give a body.
+    static let arguments = ["body", "form", "multipart", "bodyFile"]
+    static let formType = "application/x-www-form-urlencoded"
+
+    private static let partMembers = [
+        JobArgument("file", .text, "").oneOf("content"), JobArgument("value", .any, "").oneOf("content"),
+        JobArgument("filename", .text, ""), JobArgument("contentType", .text, ""),
+    ]
+    private static let typesByExtension: [Substring: String] = [
+        "csv": "text/csv", "txt": "text/plain", "json": "application/json", "xml": "application/xml",
+        "pdf": "application/pdf", "zip": "application/zip", "png": "image/png", "jpg": "image/jpeg",
+        "jpeg": "image/jpeg", "xlsx": "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+    ]
+
+    let contentType: String
+    fileprivate let segments: [Segment]
+
+    init(_ bytes: [UInt8], contentType: String) { self.init(segments: [.bytes(bytes)], contentType: contentType) }
+
+    private init(segments: [Segment], contentType: String) {
+        self.segments = segments
+        self.contentType = contentType
+    }
+
+    /// Nil if the job has none. Opens files, so it blocks.
+    static func make(_ with: JobArguments, _ folders: AllowedFolders, _ attempt: Attempt) throws -> RequestBody? {
+        if let body = with["body"] {
+            let type = body.stringValue == nil ? "application/json" : "text/plain; charset=utf-8"
+            return RequestBody(body.contentBytes, contentType: type)
+        }
+        if let path = try with.text("bodyFile") {
+            return RequestBody(segments: [.file(try FileSource(folders.locate(path)))], contentType: type(ofFile: path))
+        }
+        if let form = try with.object("form") {
+            let pairs = try fields(of: form).map { field -> String in
+                guard let text = field.value.scalarText else {
+                    throw form.mismatch(field.name, expected: "a text, a number or a list of them")
+                }
+                return "\(field.name.percentEncoded)=\(text.percentEncoded)"
+            }
+            return RequestBody(Array(pairs.joined(separator: "&").utf8), contentType: formType)
+        }
+        return try with.object("multipart").map { try multipart($0, folders, attempt) }
+    }
+
+    /// A list repeats its field.
+    private static func fields(of object: JobArguments) -> [(name: String, value: JSONValue)] {
+        object.members.flatMap { member in
+            (member.value.arrayValue ?? [member.value]).filter { !$0.isNull }.map { (name: member.key, value: $0) }
+        }
+    }
+
+    private static func type(ofFile path: String) -> String {
+        path.lowercased().split(separator: ".").last.flatMap { typesByExtension[$0] } ?? "application/octet-stream"
+    }
+
+    /// RFC 7578.
+    private static func multipart(_ object: JobArguments, _ folders: AllowedFolders, _ attempt: Attempt) throws
+        -> RequestBody
+    {
+        let parts = try fields(of: object).map { try part($0.name, $0.value, folders) }
+        // The same in every attempt: a server may compare the bodies of requests with the same idempotency key.
+        var seed = Array(attempt.idempotencyKey.utf8)
+        for part in parts {
+            switch part.content {
+            case .bytes(let bytes): seed += bytes
+            case .file(let file): seed += file.stamp.utf8
+            }
+        }
+        let boundary = "thalweg-" + Digest.hexadecimal(Array(Digest.of(seed).prefix(20)))
+        func text(_ text: String) -> Segment { .bytes(Array(text.utf8)) }
+        var segments: [Segment] = []
+        for part in parts { segments += [text("--\(boundary)\r\n\(part.head)\r\n\r\n"), part.content, text("\r\n")] }
+        segments.append(text("--\(boundary)--\r\n"))
+        return RequestBody(segments: segments, contentType: "multipart/form-data; boundary=\(boundary)")
+    }
+
+    private static func part(_ name: String, _ value: JSONValue, _ folders: AllowedFolders) throws
+        -> (head: String, content: Segment)
+    {
+        func escaped(_ text: String) -> String {
+            text.unicodeScalars.map { $0 == "\"" || $0.value < 32 ? String($0).percentEncoded : String($0) }.joined()
+        }
+        var head = "Content-Disposition: form-data; name=\"\(escaped(name))\""
+        if let text = value.scalarText { return (head, .bytes(Array(text.utf8))) }
+        let part = try JobArguments(value, declared: partMembers, path: "with.multipart.\(name)")
+        let (path, given) = (try part.text("file"), part["value"])
+        guard path == nil || given == nil else {
+            throw JobFailure.invalid("The part \(quoted(name)) has both 'file' and 'value'. Give only one")
+        }
+        let filename = try part.text("filename") ?? path?.split(separator: "/").last.map { String($0) }
+        if let filename { head += "; filename=\"\(escaped(filename))\"" }
+        let isJSON = given != nil && given?.scalarText == nil
+        if let type = try part.text("contentType") ?? (isJSON ? "application/json" : filename.map(Self.type(ofFile:))) {
+            guard type.utf8.allSatisfy({ $0 >= 32 }) else { throw part.mismatch("contentType", expected: "one line") }
+            head += "\r\nContent-Type: \(type)"
+        }
+        if let path { return (head, .file(try FileSource(folders.locate(path)))) }
+        return (head, .bytes(given?.contentBytes ?? []))
+    }
+
+    func content(_ attempt: Attempt) -> HTTPClientRequest.Body {
+        if segments.count == 1, case .bytes(let bytes) = segments[0] { return .bytes(ByteBuffer(bytes: bytes)) }
+        var length = 0
+        for segment in segments {
+            switch segment {
+            case .bytes(let bytes): length += bytes.count
+            case .file(let file): length += file.size
+            }
+        }
+        return .stream(BodyPieces(segments: segments[...], attempt: attempt), length: .known(Int64(length)))
+    }
+}
+
+private struct BodyPieces: AsyncSequence, AsyncIteratorProtocol, Sendable {
+    typealias Element = ByteBuffer
+
+    var segments: ArraySlice<RequestBody.Segment>
+    let attempt: Attempt
+    /// In the first segment.
+    var offset = 0
+
+    func makeAsyncIterator() -> BodyPieces { self }
+
+    mutating func next() async throws -> ByteBuffer? {
+        switch segments.first {
+        case nil: return nil
+        case .bytes(let bytes)?:
+            segments.removeFirst()
+            return ByteBuffer(bytes: bytes)
+        case .file(let file)?:
+            let piece = try await onOwnThread { [offset, attempt] in
+                let piece = try file.piece(at: offset, limit: 1 << 20, attempt)
+                // Before the piece is sent, so that the server never gets all of a file that has changed.
+                try file.checkUnchanged()
+                return piece
+            }
+            offset += piece.count
+            if offset >= file.size || piece.isEmpty { (segments, offset) = (segments.dropFirst(), 0) }
+            return ByteBuffer(bytes: piece)
+        }
+    }
+}
