@@ -10,6 +10,8 @@ package struct Allowances: Sendable {
     package var folders: [String] = []
     /// Files with certificates that HTTPS trusts beside those of the system.
     package var authorities: [String] = []
+    /// The runner's environment, for the proxy settings. The programs of jobs do not get it.
+    package var environment: [String: String] = [:]
 
     package init() {}
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BuiltInJobs
 import CommandLineClient
+import Foundation
 import JSON
 import JobKit
 import JobSchema
@@ -59,6 +60,7 @@ package struct RunnerSettings: Sendable {
         var allowances = Allowances()
         (allowances.commands, allowances.hosts, allowances.folders) = (self.commands, self.hosts, self.folders)
         allowances.authorities = self.authorities
+        allowances.environment = ProcessInfo.processInfo.environment
         return allowances
     }
 

@@ -15,6 +15,7 @@ struct Workbench {
         commands: [String] = ["/bin/sh"],
         hosts: [String] = [],
         authorities: [String] = [],
+        environment: [String: String] = [:],
         _ body: (Workbench) async throws -> Void
     ) async throws {
         let top = try Files.makeTemporaryFolder()
@@ -24,7 +25,7 @@ struct Workbench {
         for path in [folder, outside] { try Files.makeFolder(path) }
         var allowances = Allowances()
         (allowances.commands, allowances.hosts, allowances.folders) = (commands, hosts, [folder])
-        allowances.authorities = authorities
+        (allowances.authorities, allowances.environment) = (authorities, environment)
         try await BuiltInJobs.with(allowances) { try await body(Workbench(folder: folder, outside: outside, jobs: $0)) }
     }
 

@@ -6,6 +6,7 @@ import email.policy
 import email.utils
 import gzip
 import json
+import select
 import socket
 import ssl
 import sys
@@ -17,6 +18,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 tokens = []
 refused = set()
+tunnels = []
 # Bound, but not listening: connections to it are refused.
 closed = socket.socket()
 closed.bind(("127.0.0.1", 0))
@@ -83,6 +85,8 @@ class Shop(BaseHTTPRequestHandler):
                 for part in message.iter_parts()
             ]
             self.answer(200, parts or [kind, len(body), body[-40:]])
+        elif url.path == "/tunnels":
+            self.answer(200, tunnels)
         elif url.path == "/api/pages":
             # The second page is refused once.
             if page == 2 and self.path not in refused:
@@ -97,6 +101,18 @@ class Shop(BaseHTTPRequestHandler):
             self.answer(200, {"method": self.command, "query": query, "body": body, "key": key, "login": login})
 
     do_POST = do_GET
+
+    def do_CONNECT(self):
+        """It is also a proxy, to other ports of this machine."""
+        if self.headers.get("Proxy-Authorization") != "Basic " + base64.b64encode(b"me:p@ss").decode():
+            return self.answer(407)
+        tunnels.append(self.path)
+        with socket.create_connection(("127.0.0.1", int(self.path.split(":")[-1]))) as target:
+            self.send_response(200)
+            self.end_headers()
+            ends = {self.connection: target, target: self.connection}
+            while data := (source := select.select(list(ends), [], [])[0][0]).recv(65536):
+                ends[source].sendall(data)
 
 
 server = ThreadingHTTPServer(("127.0.0.1", 0), Shop)

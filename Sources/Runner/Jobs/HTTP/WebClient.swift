@@ -70,6 +70,8 @@ final class WebClient: JobResource {
     }
 
     private let client: HTTPClient
+    private let proxiedClient: HTTPClient?
+    private let proxy: ProxySettings
     private let hosts: AllowedHosts
     /// By all that a connection says, so only who has the same secret gets the same token.
     private let tokens = Mutex<[Connection: (token: String, end: Int64)]>([:])
@@ -78,9 +80,19 @@ final class WebClient: JobResource {
         let configuration = Self.configuration(trusting: allowances.authorities)
         client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
         hosts = AllowedHosts(allowances.hosts)
+        let proxy = ProxySettings(allowances.environment)
+        self.proxy = proxy
+        proxiedClient = proxy.server.map { server in
+            var configuration = configuration
+            configuration.proxy = server
+            return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        }
     }
 
-    func shutDown() async { try? await client.shutdown() }
+    func shutDown() async {
+        try? await client.shutdown()
+        try? await proxiedClient?.shutdown()
+    }
 
     /// Sends one request. The attempt's time-out ends it, by cancelling the task.
     func send(_ method: String, _ url: URL, _ headers: HTTPHeaders, body: RequestBody?, _ attempt: Attempt) async throws
@@ -91,10 +103,11 @@ final class WebClient: JobResource {
         var request = HTTPClientRequest(url: url.absoluteString)
         (request.method, request.headers) = (HTTPMethod(rawValue: method), headers)
         request.body = body?.content(attempt)
+        let proxied = try url.origin.map(proxy.applies) == true ? proxiedClient : nil
         do {
-            return try await client.execute(request, deadline: .distantFuture)
+            return try await (proxied ?? client).execute(request, deadline: .distantFuture)
         } catch {
-            throw error as? JobFailure ?? Self.failure(error, url)
+            throw error as? JobFailure ?? Self.failure(error, url, isProxied: proxied != nil)
         }
     }
 
@@ -137,10 +150,11 @@ final class WebClient: JobResource {
         return bytes
     }
 
-    private static func failure(_ error: any Error, _ url: URL) -> JobFailure {
+    private static func failure(_ error: any Error, _ url: URL, isProxied: Bool = false) -> JobFailure {
         let isUntrusted = "\(error)".contains("CERTIFICATE_VERIFY_FAILED")
         let reason = isUntrusted ? "its certificate has expired or is not trusted; see --trust" : "\(error)"
-        return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? ""): \(reason.prefix(500))")
+        let route = isProxied ? " through HTTPS_PROXY" : ""
+        return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? "")\(route): \(reason.prefix(500))")
     }
 
     // MARK: Logins
