@@ -1,6 +1,6 @@
 """A web service for the tests of HTTP jobs. It prints its port, and ends with its input.
 
-With a certificate and its key as arguments it serves HTTPS."""
+With a certificate and its key as arguments it serves HTTPS. A third is the certificate that clients must have."""
 import base64
 import email.policy
 import email.utils
@@ -75,7 +75,8 @@ class Shop(BaseHTTPRequestHandler):
             self.answer(200, data, Content_Encoding=coding)
         elif url.path == "/api/text":
             data = json.dumps([query["is"]], ensure_ascii=False).encode(query["in"])
-            self.answer(int(query.get("status", 200)), data, Content_Type=f'application/json; Charset="{query["says"]}"')
+            label = query.get("says", "")
+            self.answer(int(query.get("status", 200)), data, Content_Type=f'application/json; Charset="{label}"')
         elif url.path == "/api/upload":
             kind = self.headers["Content-Type"]
             message = email.message_from_string(f"Content-Type: {kind}\r\n\r\n{body}", policy=email.policy.HTTP)
@@ -118,7 +119,10 @@ class Shop(BaseHTTPRequestHandler):
 server = ThreadingHTTPServer(("127.0.0.1", 0), Shop)
 if len(sys.argv) > 1:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(*sys.argv[1:])
+    context.load_cert_chain(*sys.argv[1:3])
+    if len(sys.argv) > 3:
+        context.load_verify_locations(sys.argv[3])
+        context.verify_mode = ssl.CERT_REQUIRED
     server.socket = context.wrap_socket(server.socket, server_side=True)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 print(server.server_port, flush=True)

@@ -1,13 +1,15 @@
 import JSON
 import JobKit
 import JobSchema
+import NIOSSL
 
 /// A base URL and a way to log in.
 enum HTTPConnection: ConnectionType {
     static let name = "http"
     static let summary = """
         the setting url, and auth: none, basic (user; secret password), bearer (secret token), header (header; secret \
-        token) or oauth2 (tokenUrl, clientId, scope; secret clientSecret).
+        token) or oauth2 (tokenUrl, clientId, scope; secret clientSecret). For TLS, in PEM: ca, and \
+        clientCertificate with the secret clientKey.
         """
 
     /// What each way of logging in needs, and what it may have.
@@ -25,11 +27,11 @@ enum HTTPConnection: ConnectionType {
         if let missing = needed.first(where: { settings[$0] == nil }) {
             return "Expected the setting '\(missing)', but got none"
         }
-        let known = needed + login.optional + ["auth", "testPath"]
+        let known = needed + login.optional + ["auth", "testPath", "ca", "clientCertificate"]
         if let other = settings.keys.first(where: { !known.contains($0) }) {
             return "Expected only the settings \(known.joined(separator: ", ")), but got '\(other)'"
         }
-        guard secrets.keys == login.secrets else {
+        guard secrets.keys.filter({ $0 != "clientKey" }) == login.secrets else {
             let expected = login.secrets.first.map { "the secret '\($0)' and no other" } ?? "no secret"
             return "Expected \(expected) where the setting 'auth' is '\(way)'"
         }
@@ -40,7 +42,46 @@ enum HTTPConnection: ConnectionType {
                 return "Expected an address like https://api.example.com/v1, without a login, for '\(name)'"
             }
         }
-        return nil
+        do {
+            let (ca, certificate) = (settings["ca"]?.stringValue, settings["clientCertificate"]?.stringValue)
+            guard
+                var security = try Self.security(
+                    ca: ca,
+                    certificate: certificate,
+                    key: secrets["clientKey"]?.stringValue
+                )
+            else { return nil }
+            security.trustRoots = .certificates([])
+            let fits = (try? NIOSSLContext(configuration: security)) != nil
+            return fits ? nil : "'clientKey' is not the key of 'clientCertificate'. Put the client's certificate first"
+        } catch {
+            return error.text
+        }
+    }
+
+    /// The TLS settings of a connection, from texts in PEM; nil if it has none.
+    static func security(ca: String?, certificate: String?, key: String?) throws(JobFailure) -> TLSConfiguration? {
+        func failure(_ text: String) -> JobFailure { JobFailure("CONNECTION", text, isFinal: true) }
+        func certificates(_ text: String, _ name: String) throws(JobFailure) -> [NIOSSLCertificate] {
+            guard !text.isEmpty, let found = try? NIOSSLCertificate.fromPEMBytes(Array(text.utf8)), !found.isEmpty
+            else {
+                throw failure("The setting '\(name)' has no certificate. Give the content of a PEM file, not its path")
+            }
+            return found
+        }
+        guard ca != nil || certificate != nil || key != nil else { return nil }
+        var security = TLSConfiguration.makeClientConfiguration()
+        if let ca { security.additionalTrustRoots = [.certificates(try certificates(ca, "ca"))] }
+        guard certificate != nil || key != nil else { return security }
+        guard let certificate, let key else {
+            throw failure("The setting 'clientCertificate' and the secret 'clientKey' belong together. Give both")
+        }
+        guard !key.isEmpty, let parsed = try? NIOSSLPrivateKey(bytes: Array(key.utf8), format: .pem) else {
+            throw failure("The secret 'clientKey' cannot be read. Give a private key in PEM, without a passphrase")
+        }
+        security.certificateChain = try certificates(certificate, "clientCertificate").map { .certificate($0) }
+        security.privateKey = .privateKey(parsed)
+        return security
     }
 
     static func test(_ context: JobContext) async throws -> (works: Bool, detail: String) {

@@ -72,6 +72,7 @@ final class WebClient: JobResource {
     private let client: HTTPClient
     private let proxiedClient: HTTPClient?
     private let proxy: ProxySettings
+    private let authorities: [String]
     private let hosts: AllowedHosts
     /// By all that a connection says, so only who has the same secret gets the same token.
     private let tokens = Mutex<[Connection: (token: String, end: Int64)]>([:])
@@ -80,6 +81,7 @@ final class WebClient: JobResource {
         let configuration = Self.configuration(trusting: allowances.authorities)
         client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
         hosts = AllowedHosts(allowances.hosts)
+        authorities = allowances.authorities
         let proxy = ProxySettings(allowances.environment)
         self.proxy = proxy
         proxiedClient = proxy.server.map { server in
@@ -103,12 +105,27 @@ final class WebClient: JobResource {
         var request = HTTPClientRequest(url: url.absoluteString)
         (request.method, request.headers) = (HTTPMethod(rawValue: method), headers)
         request.body = body?.content(attempt)
+        request.tlsConfiguration = try security(for: url, attempt.connection)
         let proxied = try url.origin.map(proxy.applies) == true ? proxiedClient : nil
         do {
             return try await (proxied ?? client).execute(request, deadline: .distantFuture)
         } catch {
             throw error as? JobFailure ?? Self.failure(error, url, isProxied: proxied != nil)
         }
+    }
+
+    /// A connection's CA and client certificate apply to its own servers, not to those that they redirect to.
+    private func security(for url: URL, _ connection: Connection?) throws -> TLSConfiguration? {
+        guard let connection, let origin = url.origin, origin.isSecure,
+            ["url", "tokenUrl"].contains(where: { URL(string: connection.settings[$0] ?? "")?.origin == origin })
+        else { return nil }
+        var security = try HTTPConnection.security(
+            ca: connection.settings["ca"],
+            certificate: connection.settings["clientCertificate"],
+            key: connection.secrets["clientKey"]
+        )
+        security?.additionalTrustRoots += authorities.map { NIOSSLAdditionalTrustRoots.file($0) }
+        return security
     }
 
     /// Hands over the body piece by piece.
@@ -152,7 +169,9 @@ final class WebClient: JobResource {
 
     private static func failure(_ error: any Error, _ url: URL, isProxied: Bool = false) -> JobFailure {
         let isUntrusted = "\(error)".contains("CERTIFICATE_VERIFY_FAILED")
-        let reason = isUntrusted ? "its certificate has expired or is not trusted; see --trust" : "\(error)"
+        let reason =
+            isUntrusted
+            ? "its certificate has expired or is not trusted; see --trust, or a connection's 'ca'" : "\(error)"
         let route = isProxied ? " through HTTPS_PROXY" : ""
         return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? "")\(route): \(reason.prefix(500))")
     }
