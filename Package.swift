@@ -303,8 +303,8 @@ let targets: [Target] = [
         "Runner/Jobs",
         named: "BuiltInJobs",
         uses: [
-            "CJobs", "CommandLineClient", "FEEL", "Hashing", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows",
-            httpClient, nioCore, nioHTTP1, nioSSL,
+            "CJobs", "CommandLineClient", "CZlib", "FEEL", "Hashing", "JobKit", "JobSchema", "JSON", "ProcessKit",
+            "Rows", httpClient, nioCore, nioHTTP1, nioSSL,
         ]
     ),
     .library("Runner/JobSchema", uses: ["JSON"]),
@@ -535,7 +535,7 @@ let targets: [Target] = [
         ]
     ),
     .tests("Features/BPMNParsingTests", uses: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
-    .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles"]),
+    .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles", "FEEL", "JobKit", "JSON"]),
     .tests("Features/ChannelsTests", uses: ["Channels", "Health"]),
     .tests(
         "Features/HealthTests",
