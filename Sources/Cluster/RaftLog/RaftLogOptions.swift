@@ -42,6 +42,8 @@ package struct RaftLogOptions: Sendable {
     package var queuedBytesLimit: Int
     /// Without syncs the log breaks its promise; only for tests of the tests.
     package var isSynced: Bool
+    /// Whether each synced batch gets a mark behind it. Off in the node simulation, whose seeds count writes.
+    package var marksSyncs: Bool
     package var settling: Settling
     /// Opens a damaged log for repair. The last segment has each group's term, vote and last index; entries in older
     /// segments count as lost, and the first write removes those segments. That write must bring a snapshot for every
@@ -58,6 +60,7 @@ package struct RaftLogOptions: Sendable {
         retention: (@Sendable (GroupID) -> LogIndex?)? = nil,
         queuedBytesLimit: Int = 256 << 20,
         isSynced: Bool = true,
+        marksSyncs: Bool = true,
         settling: Settling = .rewrites,
         onFailure: (@Sendable (RaftLogError) -> Void)? = nil
     ) {
@@ -68,6 +71,7 @@ package struct RaftLogOptions: Sendable {
         self.retention = retention
         self.queuedBytesLimit = queuedBytesLimit
         self.isSynced = isSynced
+        self.marksSyncs = marksSyncs
         self.settling = settling
         self.onFailure = onFailure
     }

@@ -42,9 +42,8 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
 
     /// Opens the log in a folder that has nothing else in it; makes a new one unless told not to.
     ///
-    /// Refuses what cannot be a log of this node, a segment that is missing, and damage in the last one but for the
-    /// newest write, which cannot be told from one that was cut short. Damage of older entries is found when they are
-    /// read.
+    /// Refuses what cannot be a log of this node, a segment that is missing, and damage in the last one. A write
+    /// that was cut short is dropped. Damage of older entries is found when they are read.
     package init(
         folder: any StorageFolder,
         identity: LogIdentity,

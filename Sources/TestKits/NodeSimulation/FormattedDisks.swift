@@ -28,6 +28,7 @@ enum FormattedDisks {
                 cacheBytes: options.logCacheBytes,
                 preallocates: false,
                 segmentBytes: options.logSegmentBytes,
+                marksSyncs: false,
                 settling: options.logSettling
             )
         )

@@ -54,7 +54,7 @@ struct SegmentDamageTests {
         let paths = files.keys.filter { $0.contains("segment-") }.sorted()
         #expect(paths.count > 4)
         var random = SplitMix64(seed: 7)
-        var (refused, found, harmless, lastLost) = (0, 0, 0, 0)
+        var (refused, found, harmless) = (0, 0, 0)
 
         for round in 0..<500 {
             let path = paths[Int(random.next(below: UInt64(paths.count)))]
@@ -66,12 +66,8 @@ struct SegmentDamageTests {
                 let opened = try Self.open(damaged)
                 log = opened
                 let entries = try opened.all()
-                if entries == expected {
-                    harmless += 1
-                } else {
-                    #expect(!isClosed && entries == expected.dropLast(), "round \(round), byte \(byte) of \(path)")
-                    lastLost += 1
-                }
+                #expect(entries == expected, "round \(round), byte \(byte) of \(path)")
+                harmless += 1
             } catch let error as RaftLogError {
                 #expect(error.code == .corrupted, "round \(round), byte \(byte) of \(path): \(error)")
                 if log == nil { refused += 1 } else { found += 1 }
@@ -81,7 +77,27 @@ struct SegmentDamageTests {
         #expect(refused > 20)
         #expect(found > 100)
         #expect(harmless < 250)
-        #expect(lastLost < 10)
+    }
+
+    @Test func `no changed bit in the newest write of a killed process loses its entry silently`() throws {
+        let files = try Self.files(isClosed: false)
+        let (path, offset) = try Self.place(of: 100, in: files)
+        var refused = 0
+
+        // From the head of the batch to the end of the mark behind it.
+        for byte in stride(from: offset - 48, to: offset + Self.payloadBytes + 68, by: 3) {
+            var damaged = files
+            damaged[path]?[byte] ^= 1 << UInt8(byte % 8)
+            do {
+                let last = try Self.open(damaged).status(of: .one).lastIndex
+                #expect(last == LogIndex(100), "byte \(byte)")
+            } catch let error as RaftLogError {
+                #expect(error.code == .corrupted && error.message.contains(path), "byte \(byte): \(error)")
+                refused += 1
+            }
+        }
+
+        #expect(refused > Self.payloadBytes / 3)
     }
 
     @Test func `a damaged entry is named by file, group and index when it is read, and the others can be read`() throws
@@ -140,7 +156,7 @@ struct SegmentDamageTests {
 
         for lost in [offset - 40, offset - 8, offset, offset + 300] {
             var torn = files
-            for position in lost..<offset + Self.payloadBytes + 60 { torn[path]?[position] = 0 }
+            for position in lost..<offset + Self.payloadBytes + 68 { torn[path]?[position] = 0 }
             let log = try Self.open(torn)
             #expect(try log.all() == Self.entries(1...99))
             try log.append(.one(entries: Self.entries(100...101)))

@@ -7,7 +7,7 @@ import RaftCore
 /// The first one says the batch's number in its segment and its length, under a checksum of its own that depends on
 /// segment and place. A batch is written only after the one before it was synced. So where a batch is damaged and a
 /// head of a later one is found behind it, the disk has changed what it once held; without one, it was never
-/// acknowledged, or is the newest.
+/// acknowledged, or a power cut took the mark behind it (`SegmentHead.markSynced`).
 struct SegmentBatch {
     /// What a batch does to the places of entries.
     enum Change: Equatable {

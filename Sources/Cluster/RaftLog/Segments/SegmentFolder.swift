@@ -8,6 +8,7 @@ struct SegmentFolder {
     /// Whether new files are filled with zeros, so that blocks are there when entries come.
     let preallocates: Bool
     let isSynced: Bool
+    let marksSyncs: Bool
 
     /// Linux caches a file in pieces as large as its first writes, and every sync walks a whole piece.
     private static let zeros = [UInt8](repeating: 0, count: 64 << 10)
@@ -18,6 +19,7 @@ struct SegmentFolder {
         self.segmentBytes = options.segmentBytes
         self.preallocates = options.preallocates
         self.isSynced = options.isSynced
+        self.marksSyncs = options.isSynced && options.marksSyncs
     }
 
     func path(of segment: UInt32) -> String { "\(self.folder.path)/\(SegmentName.segment(segment))" }

@@ -32,6 +32,17 @@ struct SegmentHead {
         self.checksum = checksum
     }
 
+    /// Writes an empty batch behind the last one, which shows that the last one was synced: damage to it is then not
+    /// taken for a torn write. The mark is not synced, and the next batch overwrites it. If that batch followed it
+    /// instead, a power cut could lose the mark but keep the batch, which would look like damage.
+    func markSynced() {
+        guard self.room >= SegmentBatch.headBytes else { return }
+        var mark = SegmentBatch()
+        _ = mark.seal(self.place, after: self.checksum)
+        // The batch is durable either way, and the next write meets a lasting failure.
+        try? self.file.write(mark.bytes, at: self.place.offset)
+    }
+
     /// Ends the segment, which has a successor: writes where the entries lie that are needed, and gives back the room
     /// behind that. A full disk does not matter: whoever opens the log finds out by reading all of the segment.
     func finish(_ index: SegmentIndex, isSynced: Bool) throws {

@@ -111,6 +111,7 @@ final class SegmentStore {
         if self.head.room < self.lastBytes + reserve { try self.makeWay(heads, room: self.lastBytes + reserve) }
         let offset = self.head.place.offset
         try self.head.append(&self.batch, isSynced: self.folder.isSynced)
+        if self.folder.marksSyncs { self.head.markSynced() }
         self.committed = (self.head.number, offset)
     }
 
