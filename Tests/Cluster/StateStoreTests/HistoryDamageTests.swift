@@ -76,6 +76,7 @@ import Testing
         #expect(try Data(contentsOf: URL(fileURLWithPath: killed.partition + "-wal")).count == whole.count)
         let archiver = try HistoryArchiver(live: killed.world.live, folder: folder, retention: .seconds(80))
         #expect(archiver.damage?.partition == 0)
+        #expect(archiver.nextExpiry == nil)
         #expect(throws: HistoryDamage.self) { try archiver.append(entries: Self.entries(19...19), now: 1) }
         #expect(throws: HistoryDamage.self) { try archiver.archive(limit: 1, now: 1) }
     }

@@ -74,8 +74,12 @@ package final class HistoryArchiver {
     /// Whether there is no history yet.
     package var isNew: Bool { self.folder.partitions.isEmpty }
 
-    /// When `dropExpired` has something to do next; nil without a history.
-    package var nextExpiry: GroupTime? { self.folder.partitions.first.map { $0.end + self.retention } }
+    /// When `dropExpired` has something to do next; nil without a history, or if damage hides where its oldest
+    /// partition ends.
+    package var nextExpiry: GroupTime? {
+        guard let end = self.folder.partitions.first?.end, end < GroupTime(.max - self.retention) else { return nil }
+        return end + self.retention
+    }
 
     /// Gives up the connection and its memory; the next call that needs it opens another.
     package func closeFiles() { self.current = nil }
