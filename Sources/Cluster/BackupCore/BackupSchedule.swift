@@ -22,7 +22,7 @@ package struct BackupSchedule: Sendable {
         return !backups.contains { abs(now - $0) < interval }
     }
 
-    /// The archived log cannot be continued, so only a new backup protects new work.
+    /// The archived log cannot be continued, or has groups without a snapshot, so a new backup is needed.
     package mutating func archiveBroke() { isArchiveBroken = true }
 
     /// A backup has ended. After a failure the next waits a second, then twice as long each time, up to an hour.

@@ -9,10 +9,13 @@ import Identifiers
 /// manifest            written last
 /// <group>/            the group's snapshot: state.db and history-*.db
 /// log/00000001 ...    the archived log
+/// log-added/ ...      its continuation once groups were added
 /// objects/ ...        the files of features: see `BackupContent`
 /// ```
 struct BackupFolder: Sendable {
     static let manifestName = "manifest"
+    /// Apart from `log`, because earlier releases refuse a chunk with more groups than the manifest.
+    static let addedLogName = "log-added"
 
     let path: String
     let manifest: BackupManifest
@@ -35,11 +38,17 @@ struct BackupFolder: Sendable {
     }
 
     func lastChunkNumber() throws -> Int64 {
-        max(1, manifest.chunkCount, try DataFolder.names(in: "\(path)/log").compactMap { Int64($0) }.max() ?? 0)
+        var names = try DataFolder.names(in: "\(path)/log")
+        let added = "\(path)/\(Self.addedLogName)"
+        if access(added, F_OK) == 0 { names += try DataFolder.names(in: added) }
+        return max(1, manifest.chunkCount, names.compactMap { Int64($0) }.max() ?? 0)
     }
 
     func chunk(_ number: Int64) throws -> LogChunk {
-        try Self.read("\(path)/log/\(Self.chunkName(number))", limit: LogChunk.byteLimit) { bytes in
+        let name = Self.chunkName(number)
+        let added = "\(path)/\(Self.addedLogName)/\(name)"
+        let file = access(added, F_OK) == 0 ? added : "\(path)/log/\(name)"
+        return try Self.read(file, limit: LogChunk.byteLimit) { bytes in
             let chunk = try LogChunk(decoding: bytes)
             guard chunk.backup == manifest.id, chunk.number == number else {
                 throw NodeFailure("Expected part \(number) of this backup's log, but got another file")

@@ -171,7 +171,11 @@ final class BackupService: Sendable {
         var archive: LogArchive?
         var due = ContinuousClock.now
         var followed: String?
+        var groupCount = access.base.groups.placement.visibleCount
         while (try? await Task.sleep(for: .milliseconds(200))) != nil {
+            let count = access.base.groups.placement.visibleCount
+            // The log of a new group is only kept for the archive from the first round that asks for it.
+            if count != groupCount { (groupCount, due) = (count, min(due, .now + .seconds(1))) }
             let newest = status.backups.last?.name
             guard newest != followed || ContinuousClock.now >= due else { continue }
             due = .now + interval
@@ -185,7 +189,12 @@ final class BackupService: Sendable {
                 if archive == nil { archive = try await offload { try self.resume(newest) } }
                 if let group = try await archive?.catchUp(marksTime: false) { throw BackupWriter.noQuorum(group) }
                 let time = archive?.next.time
-                state.withLock { ($0.status.archivedUntil, $0.status.archiveFailure) = (time, nil) }
+                let hasAddedGroups = archive?.hasAddedGroups ?? false
+                state.withLock { state in
+                    (state.status.archivedUntil, state.status.archiveFailure) = (time, nil)
+                    // Earlier releases cannot restore those, and their digests cannot be compared.
+                    if hasAddedGroups, state.status.backups.last?.name == newest { state.schedule.archiveBroke() }
+                }
             } catch {
                 if !Task.isCancelled { noteArchiveFailure(error, of: newest) }
             }
@@ -201,6 +210,7 @@ final class BackupService: Sendable {
                 next: try backup.chunk(backup.lastChunkNumber()).successor
             )
             let pace = CopyPace(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder)
+            archive.snapshotCount = backup.manifest.snapshots.count
             archive.content = ContentBackup(access, folder: backup.path, pace: pace)
             return archive
         } catch {

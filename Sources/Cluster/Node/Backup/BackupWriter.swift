@@ -48,6 +48,7 @@ struct BackupWriter: Sendable {
         try await closeCut(&archive)
         manifest.time = archive.next.time
         manifest.chunkCount = archive.next.number - 1
+        archive.snapshotCount = sources.count
 
         // A recovery takes the features' files straight from the survivors.
         var content = survivors == nil ? held : nil

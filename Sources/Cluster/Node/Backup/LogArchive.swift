@@ -1,6 +1,8 @@
 import BackupCore
+import Glibc
 import Identifiers
 import RaftCore
+import ReplicaCore
 
 /// Copies the logs of all groups into a backup's folder, one round at a time.
 struct LogArchive: Sendable {
@@ -18,6 +20,13 @@ struct LogArchive: Sendable {
 
     /// Nil where whoever archives copies the features' files.
     var content: ContentBackup?
+    /// How many groups have a snapshot in the backup. While this is nil, an added group breaks the archive.
+    var snapshotCount: Int?
+
+    /// Whether the archive has groups that only their logs can restore.
+    var hasAddedGroups: Bool { next.runs.count > snapshotCount ?? .max }
+
+    private typealias Source = (node: NodeID, excerpt: ReplicaExcerpt)
 
     init(_ access: ReplicaAccess, folder: String, next: LogChunk, survivors: [GroupID: NodeID]? = nil) {
         self.access = access
@@ -32,31 +41,15 @@ struct LogArchive: Sendable {
     /// - Returns: a group for which no quorum confirmed that nothing is missing; then `next.time` stays as it was.
     mutating func catchUp(marksTime: Bool) async throws -> GroupID? {
         let start = access.base.clock.now
-        var unconfirmed: GroupID?
-        var sources: [(node: NodeID, excerpt: ReplicaExcerpt)] = []
-        for run in next.runs {
-            // One time-out a round is enough.
-            let request = ExcerptRequest(reader: next.backup, after: run.end, confirms: unconfirmed == nil)
-            let nodes = survivors?[run.group].map { [$0] } ?? access.nodes
-            let source = try await access.excerpt(of: run.group, request, from: nodes)
-            if !source.excerpt.isConfirmed { unconfirmed = unconfirmed ?? run.group }
-            if survivors == nil, source.excerpt.isConfirmed, source.excerpt.applied < run.end {
-                throw Broken(description: "group \(run.group) is behind its archive: an old data folder was put back")
-            }
-            sources.append(source)
-        }
-        // Asked last, so that the entries read below name no group that the archive lacks.
-        guard try await access.groups(isCurrent: sources.first?.excerpt.isConfirmed ?? false) == next.runs.map(\.group)
-        else {
-            throw Broken(description: "the cluster's groups have changed since the backup began")
-        }
+        let (sources, unconfirmed) = try await findSources()
 
         // Before the entries that name them. A failure must not hold up the log, so it is told afterwards.
         var failure: (any Error)?
         do { if unconfirmed == nil { try await content?.catchUp() } } catch { failure = error }
 
         var (chunk, bytes) = (next, 0)
-        for (place, (node, excerpt)) in sources.enumerated() {
+        for (place, source) in sources.enumerated() {
+            guard let (node, excerpt) = source else { continue }
             let end = survivors == nil ? excerpt.applied : excerpt.lastIndex
             while chunk.runs[place].end < end {
                 if bytes >= LogChunk.targetBytes {
@@ -76,6 +69,49 @@ struct LogArchive: Sendable {
         return unconfirmed
     }
 
+    /// Finds a source for each run, and begins a run for each added group. One that has not started yet has no source.
+    private mutating func findSources() async throws -> (sources: [Source?], unconfirmed: GroupID?) {
+        var unconfirmed: GroupID?
+        var sources: [Source?] = []
+        while sources.count < next.runs.count {
+            for run in next.runs.dropFirst(sources.count) {
+                var found: Source?
+                do {
+                    // One time-out a round is enough.
+                    found = try await source(of: run, confirms: unconfirmed == nil)
+                } catch is NodeFailure where sources.count >= snapshotCount ?? .max && run.end == Founding.index {
+                    found = nil
+                }
+                if found?.excerpt.isConfirmed != true { unconfirmed = unconfirmed ?? run.group }
+                sources.append(found)
+            }
+            // Asked last, so that the entries up to those sources' ends name no group that the archive lacks.
+            let groups = try await access.groups(isCurrent: sources[0]?.excerpt.isConfirmed ?? false)
+            let known = Set(next.runs.map(\.group))
+            let added = groups.filter { !known.contains($0) }
+            guard added.isEmpty || snapshotCount != nil else {
+                throw Broken(description: "the cluster's groups have changed since the backup began")
+            }
+            next.runs += added.map { LogRun(group: $0, after: Founding.index) }
+        }
+        return (sources, unconfirmed)
+    }
+
+    private func source(of run: LogRun, confirms: Bool) async throws -> Source {
+        let request = ExcerptRequest(reader: next.backup, after: run.end, confirms: confirms)
+        let nodes = survivors?[run.group].map { [$0] } ?? access.nodes
+        var source = try await access.excerpt(of: run.group, request, from: nodes)
+        // A replica that was moved here or caught up by a snapshot lacks entries that others may still have.
+        for node in nodes where source.excerpt.compacted > run.end && node != source.node {
+            guard let other = try? await access.excerpt(of: run.group, request, from: [node]) else { continue }
+            if other.excerpt.compacted <= run.end { source = other }
+        }
+        if survivors == nil, source.excerpt.isConfirmed, source.excerpt.applied < run.end {
+            throw Broken(description: "group \(run.group) is behind its archive: an old data folder was put back")
+        }
+        return source
+    }
+
     private func entries(after run: LogRun, through end: LogIndex, from node: NodeID) async throws -> [LogEntry] {
         let request = ExcerptRequest(reader: next.backup, after: run.end, through: end)
         let entries = try await access.excerpt(of: run.group, request, from: [node]).excerpt.run.entries
@@ -86,9 +122,12 @@ struct LogArchive: Sendable {
     }
 
     private mutating func write(_ chunk: LogChunk) async throws {
-        try await offload { [folder, data = access.base.folder] in
+        try await offload { [folder, hasAddedGroups, data = access.base.folder] in
             try data.checkReserve(writingTo: folder)
-            try DataFolder.writeDurably(chunk.encoded(), to: BackupFolder.chunkName(chunk.number), in: "\(folder)/log")
+            let log = "\(folder)/\(hasAddedGroups ? BackupFolder.addedLogName : "log")"
+            // Not with its parents: a backup that has vanished must not come back as a part of one.
+            if hasAddedGroups, mkdir(log, 0o750) == 0 { _ = DataFolder.syncFolder(folder) }
+            try DataFolder.writeDurably(chunk.encoded(), to: BackupFolder.chunkName(chunk.number), in: log)
         }
         next = chunk.successor
     }

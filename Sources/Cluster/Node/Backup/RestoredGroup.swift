@@ -25,6 +25,10 @@ final class RestoredGroup {
     var samples: [LogIndex: StateDigest] = [:]
     /// Counts the snapshot's own digest, too, if its rows were summed up.
     private(set) var comparedDigests: Int
+    /// Whether the group was added after the backup began, so that it has no snapshot.
+    let isAdded: Bool
+    /// Nothing expires here. The retention only makes new partitions as long as the old ones.
+    let retention: Duration
     private let archiver: HistoryArchiver?
     private let replay: EntryReplay
     private let coordinator: any GroupCoordinator
@@ -40,6 +44,7 @@ final class RestoredGroup {
         replay = EntryReplay(catalogue: installation.catalogue)
         coordinator = installation.coordinator
         group = snapshot.group
+        isAdded = false
         let historyPath = group == .cluster ? nil : "\(data)/history"
         let folder = try StateFolder(
             path: "\(data)/state",
@@ -60,14 +65,47 @@ final class RestoredGroup {
         )
         state = try folder.open(Self.generation, mayCreate: false)
         position = state.position
-        archiver = try folder.openHistory(Self.generation, step: state.historyStep).map { history in
-            if let damage = history.damages.first { throw damage }
-            // Nothing expires here. The retention only makes new partitions as long as the old ones.
-            let span = history.partitions.last.map { $0.end - $0.start } ?? 0
-            let live = folder.file(of: Self.generation)
-            return try HistoryArchiver(live: live, folder: history, retention: .milliseconds(span) * 8)
+        let history = try folder.openHistory(Self.generation, step: state.historyStep)
+        if let damage = history?.damages.first { throw damage }
+        let retention = Duration.milliseconds(history?.partitions.last.map { $0.end - $0.start } ?? 0) * 8
+        self.retention = retention
+        archiver = try history.map {
+            try HistoryArchiver(live: folder.file(of: Self.generation), folder: $0, retention: retention)
         }
         earliestEnd = max(position.appliedIndex, archiver?.furthestIndex ?? .zero)
+    }
+
+    /// Begins a group that was added after the backup: like its founders, with an empty state.
+    init(
+        added group: GroupID,
+        at time: WallTime,
+        retention: Duration,
+        into data: String,
+        with installation: Installation
+    )
+        throws
+    {
+        replay = EntryReplay(catalogue: installation.catalogue)
+        coordinator = installation.coordinator
+        self.group = group
+        self.retention = retention
+        isAdded = true
+        comparedDigests = 0
+        let folder = try StateFolder(
+            path: "\(data)/state",
+            historyPath: "\(data)/history",
+            group: group,
+            schema: installation.schema
+        )
+        state = try folder.open(Self.generation, mayCreate: true)
+        // Any member will do: `refound` replaces it.
+        try Founding.prepare(state, members: Membership(configuration: ClusterConfiguration(voters: [NodeID(1)])))
+        position = state.position
+        earliestEnd = Founding.index
+        archiver = try folder.openHistory(Self.generation).map {
+            try HistoryArchiver(live: folder.file(of: Self.generation), folder: $0, retention: retention)
+        }
+        try archiver?.begin(after: Founding.index, now: GroupTime(by: time))
     }
 
     /// The state beside the history: one processor cannot hash as fast as a good disk writes.
@@ -128,8 +166,8 @@ final class RestoredGroup {
         let entries = run.entries.filter { $0.index > position.appliedIndex && $0.index <= end }
         for entry in entries {
             try replay.apply(entry, isVoid: voided.contains(entry.index), to: state, at: &position)
-            // The digest covers the members, whose changes are not replayed.
-            if entry.kind != .normal { samples = [:] }
+            // The digest covers the members, whose changes are not replayed. Nor are an added group's known.
+            if entry.kind != .normal || isAdded { samples = [:] }
             if let expected = samples[entry.index] {
                 guard !expected.contradicts(state.digest) else {
                     throw NodeFailure(

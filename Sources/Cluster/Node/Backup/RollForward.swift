@@ -1,8 +1,10 @@
 import BackupCore
+import Foundation
 import Identifiers
 import InstanceRecords
 import JSON
 import RaftCore
+import Records
 import ReplicaCore
 import StateMachine
 import StateStore
@@ -57,7 +59,7 @@ struct RollForward {
             let source = "\(backup.path)/\(snapshot.group)"
             groups.append(try RestoredGroup(snapshot, from: source, for: purpose, into: data, with: installation))
         }
-        let bounds = try survey(until: until)
+        let bounds = try survey(until: until, data: data)
         var cut = ConsistentCut()
         for group in groups { try group.noteLinks(in: &cut) }
         try visitLog("finding a consistent cut") { group, run in
@@ -65,6 +67,7 @@ struct RollForward {
         }
         let (ends, gaps) = cut.latest(within: bounds)
         try visitLog("replaying") { try $0.apply($1, through: ends[$0.group] ?? .zero) }
+        try dropGroupsAddedLater(in: data)
         try checkCompleteness()
         self.gaps = gaps
         for gap in gaps { try close(gap, isAllowed: purpose == .salvage) }
@@ -82,7 +85,7 @@ struct RollForward {
     }
 
     /// Reads the log as far as it is needed, and returns the entries at which each group may end.
-    private mutating func survey(until: WallTime?) throws -> [GroupID: ClosedRange<LogIndex>] {
+    private mutating func survey(until: WallTime?, data: String) throws -> [GroupID: ClosedRange<LogIndex>] {
         var ends = groups.map(\.position.appliedIndex)
         let limit = until ?? .max
         for number in 1...(try backup.lastChunkNumber()) {
@@ -94,6 +97,18 @@ struct RollForward {
                 chunk = try backup.chunk(number)
             } catch  where isExtension {
                 throw NodeFailure("\(error); what comes before it can be restored with --until \(time.text)")
+            }
+            for run in chunk.runs.dropFirst(groups.count) where isExtension && run.after == Founding.index {
+                let retention = groups.map(\.retention).max() ?? .zero
+                let group = try RestoredGroup(
+                    added: run.group,
+                    at: time,
+                    retention: retention,
+                    into: data,
+                    with: installation
+                )
+                groups.append(group)
+                ends.append(Founding.index)
             }
             guard chunk.runs.map(\.group) == groups.map(\.group) else {
                 throw NodeFailure("Expected the backup's groups in part \(number) of its log, but got others")
@@ -131,6 +146,16 @@ struct RollForward {
         for number in stride(from: 1, through: chunkCount, by: 1) {
             progress("\(purpose), part \(number) of \(chunkCount)")
             for (group, run) in zip(groups, try backup.chunk(number).runs) { try body(group, run) }
+        }
+    }
+
+    /// Removes the groups that did not exist yet at the cut.
+    private mutating func dropGroupsAddedLater(in data: String) throws {
+        let placed = try groups.first?.state.rows(GroupPlacementRecord.self).scan(limit: .max).map(\.group) ?? []
+        let later = groups.filter { $0.isAdded && !placed.contains($0.group) }.map(\.group)
+        groups.removeAll { later.contains($0.group) }
+        for group in later {
+            for kind in ["state", "history"] { try FileManager.default.removeItem(atPath: "\(data)/\(kind)/\(group)") }
         }
     }
 
