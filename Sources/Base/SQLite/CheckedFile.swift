@@ -29,6 +29,7 @@ enum CheckedFile {
         let areSumsChecked: Bool
         /// Bytes written since the last sync.
         var unsyncedBytes = 0
+        var checkpoints = CheckpointGuard()
         private var scratch: UnsafeMutableRawPointer?
         private var scratchBytes = 0
 

@@ -70,19 +70,29 @@ enum CheckedMethods {
             return base.pointee.pMethods.pointee.xCheckReservedLock?(base, result) ?? SQLITE_IOERR
         }
         methods.xShmMap = { file, region, bytes, extends, output in
-            guard let base = CheckedMethods.of(file)?.base else { return SQLITE_IOERR }
-            return base.pointee.pMethods.pointee.xShmMap?(base, region, bytes, extends, output) ?? SQLITE_IOERR
+            guard let file = CheckedMethods.of(file) else { return SQLITE_IOERR }
+            let map = file.base.pointee.pMethods.pointee.xShmMap
+            let code = map?(file.base, region, bytes, extends, output) ?? SQLITE_IOERR
+            if code == SQLITE_OK, region == 0 { file.checkpoints.mapped(UnsafeRawPointer(output?.pointee)) }
+            return code
         }
         methods.xShmLock = { file, offset, count, flags in
-            guard let base = CheckedMethods.of(file)?.base else { return SQLITE_IOERR }
-            return base.pointee.pMethods.pointee.xShmLock?(base, offset, count, flags) ?? SQLITE_IOERR
+            guard let file = CheckedMethods.of(file), let lock = file.base.pointee.pMethods.pointee.xShmLock else {
+                return SQLITE_IOERR
+            }
+            let code = lock(file.base, offset, count, flags)
+            guard code == SQLITE_OK, !file.checkpoints.admits(lock: offset, flags: flags) else { return code }
+            _ = lock(file.base, offset, count, SQLITE_SHM_UNLOCK | SQLITE_SHM_EXCLUSIVE)
+            return SQLITE_BUSY
         }
         methods.xShmBarrier = { file in
             guard let base = CheckedMethods.of(file)?.base else { return }
             base.pointee.pMethods.pointee.xShmBarrier?(base)
         }
         methods.xShmUnmap = { file, deletes in
-            guard let base = CheckedMethods.of(file)?.base else { return SQLITE_OK }
+            guard let file = CheckedMethods.of(file) else { return SQLITE_OK }
+            file.checkpoints.mapped(nil)
+            let base = file.base
             return base.pointee.pMethods.pointee.xShmUnmap?(base, deletes) ?? SQLITE_OK
         }
     }

@@ -4,6 +4,7 @@
 /// A checkpoint leaves the file alone while a transaction reads from nothing but the file, which is what a transaction
 /// does that begins when the whole log is in the file ("WAL-mode File Format", section 2.3, `WAL_READ_LOCK(0)`). So
 /// that nothing is committed between the two, a second connection holds the lock of writers for that moment.
+/// The checkpoint before that runs beside writers, and relies on `CheckpointGuard`.
 package final class StillDatabase {
     private static let fewPages = 1_000
 
