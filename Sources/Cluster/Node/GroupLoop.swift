@@ -382,6 +382,9 @@ final class GroupLoop: @unchecked Sendable {
         case .repair(let repair):
             files.fetched = nil
             runner.dropFetchedState()
+            // The repair ends when the view shows no damage, so the view cannot wait for the end of the turn.
+            let (reason, count) = (replica.damage?.reason, damages)
+            runner.view.withLock { ($0.damage, $0.damages) = (reason, count) }
             connections.repair(runner, repair)
         case .report(let report): note(report)
         }

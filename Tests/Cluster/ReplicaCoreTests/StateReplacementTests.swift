@@ -18,6 +18,21 @@ import Testing
         #expect(Self.answer(to: .leader, isLeader: true) == .here([7]))
     }
 
+    @Test func `the search goes on after any number of failures, with rests that double up to a limit`() {
+        let timing = StateReplacement.Timing(longestRest: 30_000)
+        var search = StateReplacement(StateRepair(atLeast: 0, sources: []), for: NodeID(1), timing: timing)
+        var rests: [Int64] = []
+
+        for _ in 0..<100 {
+            rests.append(search.failed(now: 0).rawValue)
+            let action = search.rested(members: [NodeID(1), NodeID(2)], isDamaged: true, now: 0)
+            #expect(action == .ask(NodeID(2), timeout: timing.answer))
+        }
+
+        #expect(rests.prefix(6) == [1_000, 2_000, 4_000, 8_000, 16_000, 30_000])
+        #expect(rests.last == 30_000)
+    }
+
     @Test func `a damaged state is given to nobody`() {
         #expect(Self.answer(to: .member, isDamaged: true) == .notLeader)
         #expect(Self.answer(to: .leader, isLeader: true, isDamaged: true) == .notLeader)

@@ -10,12 +10,16 @@ import Synchronization
 /// Fetches another member's state for groups whose own is wrong, and hands it to their threads. Whom it asks, and when
 /// it tries again, is decided by a `StateReplacement` for each damage.
 final class StateRepairer: Sendable {
+    private static let timing = StateReplacement.Timing(longestRest: 30_000)
+
     private let node: NodeID
     private let link: ClusterLink
     private let snapshots: SnapshotExchange
     private let clock: NodeClock
     private let logger: Logger
     private let tasks = Mutex<[GroupID: Task<Void, Never>]>([:])
+    /// How many repairs were begun for a group's latest damage: each state that could not be installed adds one.
+    private let attempts = Mutex<[GroupID: (damage: UInt64, count: Int)]>([:])
 
     init(node: NodeID, link: ClusterLink, snapshots: SnapshotExchange, clock: NodeClock, logger: Logger) {
         self.node = node
@@ -27,15 +31,31 @@ final class StateRepairer: Sendable {
 
     /// Begins to look for a state for a group.
     func begin(_ repair: StateRepair, for runner: GroupRunner) {
-        let task = Task { [self] in await run(repair, runner) }
+        let damage = runner.view.withLock { $0.damages }
+        let earlier = attempts.withLock { attempts in
+            let count = attempts[runner.group].flatMap { $0.damage == damage ? $0.count : nil } ?? 0
+            attempts[runner.group] = (damage, count + 1)
+            return count
+        }
+        let task = Task { [self] in
+            // The second attempt goes to another member, and need not wait.
+            if earlier > 1 {
+                try? await clock.sleep(until: clock.now + Self.timing.backOff(earlierFailures: earlier - 2))
+            }
+            await run(repair, runner)
+        }
         tasks.withLock { $0.updateValue(task, forKey: runner.group) }?.cancel()
     }
 
-    func stop(_ group: GroupID) { tasks.withLock { $0.removeValue(forKey: group) }?.cancel() }
+    func stop(_ group: GroupID) {
+        tasks.withLock { $0.removeValue(forKey: group) }?.cancel()
+        attempts.withLock { $0[group] = nil }
+    }
+
     func stop() { for task in tasks.withLock({ Array($0.values) }) { task.cancel() } }
 
     private func run(_ repair: StateRepair, _ runner: GroupRunner) async {
-        var replacement = StateReplacement(repair, for: node)
+        var replacement = StateReplacement(repair, for: node, timing: Self.timing)
         let members = runner.view.withLock { $0.membership.configuration.allMembers }
         var next: StateReplacement.Action? = replacement.begin(members: members, now: clock.now)
         while let action = next, !Task.isCancelled {

@@ -28,17 +28,26 @@ package struct StateReplacement: Sendable {
         package var round: Int64
         /// How long a node rests after a failure.
         package var rest: Int64
+        /// The rest doubles with each further failure, up to this.
+        package var longestRest: Int64
 
         package init(
             patience: Int64 = 60_000,
             answer: Int64 = 5_000,
             round: Int64 = 300,
-            rest: Int64 = 1_000
+            rest: Int64 = 1_000,
+            longestRest: Int64? = nil
         ) {
             self.patience = patience
             self.answer = answer
             self.round = round
             self.rest = rest
+            self.longestRest = longestRest ?? rest
+        }
+
+        /// How long to rest after a failure that follows so many others.
+        package func backOff(earlierFailures: Int) -> Int64 {
+            min(rest << Int64(min(earlierFailures, 20)), longestRest)
         }
     }
 
@@ -54,6 +63,7 @@ package struct StateReplacement: Sendable {
     /// Whose offer was fetched last.
     private var lastSource: NodeID?
     private var deadline = WallTime.min
+    private var failures = 0
 
     /// - Parameter node: the one that needs a state.
     package init(
@@ -107,14 +117,15 @@ package struct StateReplacement: Sendable {
     /// There is no state yet, for whatever reason.
     ///
     /// - Returns: when to say `rested`.
-    package func failed(now: WallTime) -> WallTime { now + timing.rest }
+    package func failed(now: WallTime) -> WallTime { now + timing.backOff(earlierFailures: failures) }
 
     /// Begins anew, with those who are members now.
     ///
     /// - Parameter isDamaged: whether the replica still needs a state: a snapshot of its leader's may have come first.
     /// - Returns: nil when all is done.
     package mutating func rested(members: [NodeID], isDamaged: Bool, now: WallTime) -> Action? {
-        isDamaged ? begin(members: members, now: now) : nil
+        failures += 1
+        return isDamaged ? begin(members: members, now: now) : nil
     }
 }
 
