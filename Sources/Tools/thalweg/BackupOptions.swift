@@ -48,6 +48,7 @@ struct BackupOptions: ParsableArguments {
             retention: try Self.duration(backupRetention ?? "7d", "--backup-retention"),
             bytesPerSecond: rate << 20
         )
+        settings.serveArguments = Array(CommandLine.arguments.dropFirst(2))
         if backupEvery != "never" { settings.interval = try Self.duration(backupEvery ?? "1d", "--backup-every") }
         if backupLogEvery != "never" {
             settings.logInterval = try Self.duration(backupLogEvery ?? "10s", "--backup-log-every")

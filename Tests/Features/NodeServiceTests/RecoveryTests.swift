@@ -169,4 +169,35 @@ import Testing
             }
         }
     }
+
+    @Test func `a restore writes the options of the backup, and does without them if they are damaged`() async throws {
+        var settings = BackupSettings(
+            directory: "\(folder)/backups",
+            retention: .seconds(3_600),
+            bytesPerSecond: 1 << 30
+        )
+        settings.serveArguments = ["--port", "9090", "--auth", "--secrets-key-file", "/etc/key"]
+        try await withNode("data", backups: settings) { node in
+            try await deploy(on: node)
+            await node.administration.requestBackup()
+            try await until("a backup") { await node.administration.backupStatus()?.backups.count == 1 }
+        }
+        func restore(_ name: String) throws -> JSONValue {
+            try JSONParser.parse(
+                Restore.run(from: settings.directory, until: nil, into: "\(folder)/\(name)", as: nil, with: .installed)
+                { _ in }
+            )
+        }
+
+        let report = try restore("sound")
+        let name = try #require(Files.names(in: settings.directory).first)
+        try Files.write([1, 2, 3], to: "\(settings.directory)/\(name)/options")
+        let damaged = try restore("damaged")
+
+        let text = try String(contentsOfFile: try #require(report["configuration"].stringValue), encoding: .utf8)
+        #expect(text.hasSuffix("THALWEG_PORT=9090\nTHALWEG_OPTIONS=--auth --secrets-key-file /etc/key\n"))
+        #expect(report["toSupply"].arrayValue?.count == 1)
+        #expect(damaged["toSupply"].arrayValue?.first?.stringValue?.contains("damaged or truncated") == true)
+        try await withNode("sound") { _ = try await create(on: $0) }
+    }
 }

@@ -7,6 +7,7 @@ import Identifiers
 ///
 /// ```
 /// manifest            written last
+/// options             those of `serve`: see `RecordedOptions`
 /// <group>/            the group's snapshot: state.db and history-*.db
 /// log/00000001 ...    the archived log
 /// log-added/ ...      its continuation once groups were added
@@ -55,6 +56,13 @@ struct BackupFolder: Sendable {
             }
             return chunk
         }
+    }
+
+    /// Nil for a backup of a release that recorded none.
+    func options() throws -> RecordedOptions? {
+        let file = "\(path)/\(RecordedOptions.fileName)"
+        guard access(file, F_OK) == 0 else { return nil }
+        return try Self.read(file, limit: 4 << 20) { try RecordedOptions(decoding: $0) }
     }
 
     private static func read<Value>(_ path: String, limit: Int, _ decode: ([UInt8]) throws -> Value) throws -> Value {

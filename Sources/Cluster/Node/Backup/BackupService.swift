@@ -16,6 +16,8 @@ package struct BackupSettings: Sendable {
     /// How far back a restore must be able to go.
     package var retention: Duration
     package var bytesPerSecond: Int
+    /// The arguments of `serve`, which each backup records without secrets.
+    package var serveArguments: [String] = []
 
     package init(directory: String, retention: Duration, bytesPerSecond: Int) {
         self.directory = directory
@@ -109,7 +111,16 @@ final class BackupService: Sendable {
         let pace = CopyPace(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder) { bytes in
             self.state.withLock { $0.status.copiedBytes += bytes }
         }
-        let writer = BackupWriter(access: access, folder: partial, pace: pace, isExtended: settings.logInterval != nil)
+        let writer = BackupWriter(
+            access: access,
+            folder: partial,
+            pace: pace,
+            isExtended: settings.logInterval != nil,
+            options: RecordedOptions(
+                arguments: settings.serveArguments,
+                folder: FileManager.default.currentDirectoryPath
+            )
+        )
         do {
             try await withTaskCancellationHandler {
                 try await writer.write()

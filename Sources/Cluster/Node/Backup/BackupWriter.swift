@@ -16,6 +16,7 @@ struct BackupWriter: Sendable {
     var isExtended = false
     /// See `LogArchive.survivors`.
     var survivors: [GroupID: NodeID]?
+    var options: RecordedOptions?
 
     func write() async throws {
         let base = access.base
@@ -70,6 +71,7 @@ struct BackupWriter: Sendable {
             manifest.byteCount += Int64(copy.totalBytes)
         }
         try await offload { [manifest] in
+            if let options { try DataFolder.writeDurably(options.encoded(), to: RecordedOptions.fileName, in: folder) }
             try FolderSettling.settle(folder)
             try DataFolder.writeDurably(manifest.encoded(), to: BackupFolder.manifestName, in: folder)
         }

@@ -84,7 +84,35 @@ package enum Restore {
         report.set("backup", .string(backup.path))
         progress("saving")
         try target.finish(restored.groups, as: founder, noting: &report)
+        if purpose == .verify {
+            _ = try backup.options()
+        } else {
+            configure(data, from: backup, isCluster: founder != nil, noting: &report)
+        }
         return report
+    }
+
+    /// Writes `thalweg.env` into the restored folder. The data is usable without it, so a failure is only reported.
+    private static func configure(
+        _ data: String,
+        from backup: BackupFolder,
+        isCluster: Bool,
+        noting report: inout JSONObject
+    ) {
+        var toSupply = ["all options of 'thalweg serve': this backup does not record them"]
+        report.set("configuration", .null)
+        do {
+            if let options = try backup.options() {
+                let folder = try ClusterSettings.absolute(data)
+                let configuration = options.configuration(data: folder, isCluster: isCluster)
+                try DataFolder.writeDurably(configuration.text, to: "thalweg.env", in: folder)
+                report.set("configuration", .string("\(folder)/thalweg.env"))
+                toSupply = configuration.toSupply
+            }
+        } catch {
+            toSupply = ["all options of 'thalweg serve': \(error)"]
+        }
+        report.set("toSupply", .array(toSupply.map { .string($0) }))
     }
 
     /// A node of the old cluster that comes back must find no one to talk to.

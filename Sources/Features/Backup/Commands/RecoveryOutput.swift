@@ -56,7 +56,10 @@ final class RecoveryOutput: Sendable {
 
     /// Prints the result of a restore, and what to do next.
     func restored(_ report: [UInt8]) throws {
-        try show(report) { ["Restored \($0.text("backup")).", Self.reach($0), ""] + groupLines($0) + Self.next($0) }
+        try show(report) { report in
+            let head = ["Restored \(report.text("backup")).", Self.reach(report), ""]
+            return head + groupLines(report) + Self.next(report) + Self.optionLines(report)
+        }
     }
 
     /// Prints the result of a recovery, and what to do next.
@@ -116,6 +119,19 @@ final class RecoveryOutput: Sendable {
 
     private static func reach(_ report: JSONValue) -> String {
         "It has everything acknowledged before \(report.text("until"))."
+    }
+
+    private static func optionLines(_ report: JSONValue) -> [String] {
+        var lines: [String] = []
+        if let path = report["configuration"].stringValue {
+            lines += [
+                "", "The options of the node that took the backup are in \(path).",
+                "Check them, then add them to that command or copy the file to /etc/thalweg.",
+            ]
+        }
+        let toSupply = (report["toSupply"].arrayValue ?? []).compactMap(\.stringValue)
+        if !toSupply.isEmpty { lines += ["", "You still have to supply:"] + toSupply.map { "  " + $0 } }
+        return lines
     }
 
     private static func next(_ report: JSONValue) -> [String] {
