@@ -95,6 +95,8 @@ long ccurl_perform(const struct ccurl_transfer *transfer, char *error)
         SET(USE_SSL, (long) (transfer->requires_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
         SET(MAIL_FROM, transfer->sender);
         SET(MAIL_RCPT, recipients);
+        /* A refused recipient must not cost the others their mail. Unknown before libcurl 7.69, which is no error. */
+        easy_setopt(handle, CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);
         SET(UPLOAD, 1L);
         SET(READFUNCTION, supply);
         SET(READDATA, &rest);
