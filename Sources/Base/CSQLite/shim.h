@@ -7,6 +7,12 @@
 #endif
 #include <sqlite3.h>
 
+/* For sqlite3_vtab_in. */
+#define CSQLITE_OLDEST_VERSION 3038000
+#if SQLITE_VERSION_NUMBER < CSQLITE_OLDEST_VERSION
+#error "Thalweg needs SQLite 3.38 or later. Build on Debian 12, Ubuntu 24.04 or a later release."
+#endif
+
 /* SQLITE_TRANSIENT is a cast that Swift does not import; these let SQLite copy the bytes. */
 static inline int csqlite_bind_blob_copy(
     sqlite3_stmt *statement, int index, const void *bytes, sqlite3_uint64 count)

@@ -18,6 +18,7 @@ final class Connection: @unchecked Sendable {
     var failure: (any Error)?
 
     init(path: String, options: DatabaseOptions) throws {
+        try SQLiteVersion.check()
         configuration
         var flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE
         if options.acceptsURI { flags |= SQLITE_OPEN_URI }

@@ -4,6 +4,7 @@ package import Logging
 import RaftCore
 import RaftLog
 import ReplicaCore
+import SQLite
 import StateMachine
 import StateStore
 import Synchronization
@@ -24,6 +25,7 @@ package final class ThalwegNode: Sendable {
 
     /// - Throws: what keeps it from starting, in words for the operator.
     init(configuration: NodeConfiguration, logger: Logger) throws {
+        try SQLiteVersion.check()
         let parts = try NodeParts(configuration, logger: logger)
         let base = parts.base
         self.parts = parts

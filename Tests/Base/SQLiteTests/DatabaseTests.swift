@@ -25,6 +25,13 @@ struct DatabaseTests {
         try Database(path: self.folder.path("test.db"), options: options)
     }
 
+    @Test func `the SQLite of Ubuntu 22 is refused with the version that is needed`() throws {
+        let error = #expect(throws: SQLiteVersion.TooOld.self) { try SQLiteVersion.check(3_037_002) }
+
+        #expect(error?.description.hasPrefix("SQLite 3.37.2 is too old. Install SQLite 3.38.0 or later") == true)
+        try SQLiteVersion.check(3_038_000)
+    }
+
     @Test func `values of every type come back as they were bound`() throws {
         let database = try self.open()
         try database.execute("CREATE TABLE t (id INTEGER PRIMARY KEY, i, d, s, b, n)")
