@@ -166,7 +166,7 @@ let targets: [Target] = [
     .tests("Base/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
     .tests("Base/ProcessKitTests", uses: ["JSON", "ProcessKit"]),
     .tests("Base/RandomnessTests", uses: ["Randomness"]),
-    .tests("Base/SQLiteTests", uses: ["SQLite"]),
+    .tests("Base/SQLiteTests", uses: ["CSQLite", "SQLite"]),
 
     // MARK: Cluster
 
@@ -548,8 +548,9 @@ let targets: [Target] = [
     .tests(
         "Features/NodeServiceTests",
         uses: [
-            "Identifiers", "IdentityFeature", "InstalledFeatures", "Node", "ObjectsFeature", "ProcessEngine",
-            "ProcessesFeature", "Records", "RunnersFeature", "StateMachine", "StateStore", "TestCatalogue",
+            "ClusterCertificates", "Gateway", "Identifiers", "IdentityFeature", "InstalledFeatures", "InstanceRecords",
+            "JSON", "Node", "ObjectsFeature", "Outcomes", "ProcessEngine", "ProcessesFeature", "ProcessKit", "Records",
+            "RunnersFeature", "StateMachine", "StateStore", "TestCatalogue", logging,
         ]
     ),
     .tests(

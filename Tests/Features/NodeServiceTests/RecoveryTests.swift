@@ -200,4 +200,27 @@ import Testing
         #expect(damaged["toSupply"].arrayValue?.first?.stringValue?.contains("damaged or truncated") == true)
         try await withNode("sound") { _ = try await create(on: $0) }
     }
+
+    @Test func `a node whose only history partition is damaged keeps serving`() async throws {
+        try await withNode("data") { node in
+            try await deploy(on: node)
+            _ = try await create(on: node)
+            try await until("a history") {
+                Files.names(in: "\(folder)/data/history/1/0").contains { $0.hasSuffix(".db") }
+            }
+        }
+        for name in Files.names(in: "\(folder)/data/history/1/0") where name.hasSuffix(".db") {
+            try Files.write([UInt8](repeating: 7, count: 8_192), to: "\(folder)/data/history/1/0/\(name)")
+        }
+
+        try await withNode("data") { node in
+            // The first look for expired partitions comes after a second.
+            let end = Self.now + 2_000
+            try await until("two seconds of work") {
+                _ = try await create(on: node)
+                return Self.now > end
+            }
+            #expect(await node.status.notReadyReason()?.contains("history") == true)
+        }
+    }
 }
