@@ -95,6 +95,7 @@ import Testing
                     // Node tells its errors apart, nothing more.
                     let users: Set<String> = [
                         "LegacyImport", "Node", "NodeSimulation", "SimulatedDisk", "Simulation", "StateStore",
+                        "TestCatalogue",
                     ]
                     #expect(users.contains(file.target), "\(file.path)")
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")

@@ -36,7 +36,13 @@ enum Project {
         }
     }
 
-    static func files(in folder: String) throws -> [File] {
+    private static let sources = Result { try read("Sources") }
+    private static let tests = Result { try read("Tests") }
+
+    /// - Parameter folder: "Sources" or "Tests".
+    static func files(in folder: String) throws -> [File] { try (folder == "Tests" ? tests : sources).get() }
+
+    private static func read(_ folder: String) throws -> [File] {
         let base = root.appending(path: folder).resolvingSymlinksInPath()
         let found = FileManager.default.enumerator(at: base, includingPropertiesForKeys: nil)?.allObjects ?? []
         // A feature's folder holds further targets: the longest match owns a file.
