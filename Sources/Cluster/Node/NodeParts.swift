@@ -43,16 +43,7 @@ struct NodeParts: Sendable {
         _ undo: StartUndo
     ) throws {
         let (folder, groups, logger) = (base.folder, base.groups, base.logger)
-        let starter = GroupStarter(
-            folder: folder,
-            log: base.log,
-            crashFile: base.crashFile,
-            configuration: base.configuration,
-            members: Self.founders(settings, folder),
-            groupCount: base.formattedGroups,
-            threads: groups.threads,
-            progress: UpgradeProgress { logger.notice("\($0)") }
-        )
+        let starter = Self.starter(base, settings)
         // Before anything is executed: what is due already may be what ended the process.
         base.crashFile.watchSignals()
         base.blame.reportGuilty()
@@ -113,6 +104,19 @@ struct NodeParts: Sendable {
         undo.add { base.queryThreads.shutdownGracefully { _ in } }
         let pace = FileScan.Pace(secondsBetweenPasses: base.configuration.scanInterval)
         scan = FileScan(log: base.log, sources: { files.all }, damages: base.damages, logger: logger, pace: pace)
+    }
+
+    private static func starter(_ base: NodeBase, _ settings: ClusterSettings?) -> GroupStarter {
+        GroupStarter(
+            folder: base.folder,
+            log: base.log,
+            crashFile: base.crashFile,
+            configuration: base.configuration,
+            members: founders(settings, base.folder),
+            groupCount: base.formattedGroups,
+            threads: base.groups.threads,
+            progress: UpgradeProgress { [logger = base.logger] in logger.notice("\($0)") }
+        )
     }
 
     /// Once everything is open.
