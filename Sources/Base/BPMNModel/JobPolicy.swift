@@ -1,5 +1,5 @@
-/// What the engine does about the attempts of a job, whoever works on it (`thalweg:jobPolicy`, decision 151). Times are
-/// in milliseconds.
+/// What the engine does about the attempts of a job, whoever works on it (`thalweg:jobPolicy`,
+/// `docs/internals/runners.md`). Times are in milliseconds.
 package struct JobPolicy: Hashable, Sendable {
     /// The wait after the first failure.
     package var delay: Int64 = 0
@@ -60,7 +60,8 @@ package struct ProcessInput: Hashable, Sendable {
     }
 }
 
-/// Bundles are deployed as the models that they compile to, under the names of their own files (decision 150).
+/// Bundles are deployed as the models that they compile to, under the names of their own files
+/// (`docs/internals/runners.md`).
 package enum BundleFile {
     package static func isNamed(_ name: String) -> Bool {
         name.hasSuffix(".bundle.yaml") || name.hasSuffix(".bundle.yml")

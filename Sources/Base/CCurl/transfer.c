@@ -1,4 +1,4 @@
-/* libcurl brings thirty libraries along, so only a server with a channel that needs it loads it (decision 72). */
+/* libcurl brings thirty libraries along, so only a server with a channel that needs it loads it. */
 #define CURL_DISABLE_TYPECHECK
 #include "CCurl.h"
 

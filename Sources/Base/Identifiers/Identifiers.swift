@@ -1,5 +1,6 @@
 // All of these are public and frozen, though only the project uses them: release builds inline and specialise across
-// modules only what is public (docs/decisions/0032). A literal in the place of one says what it is by that place.
+// modules only what is public (`docs/internals/storage.md`). A literal in the place of one says what it is by that
+// place.
 
 /// Identifies a server of the cluster. Never reused: a node whose disk was lost comes back under a new identifier.
 @frozen

@@ -2,8 +2,8 @@ import CSQLite
 import Synchronization
 
 /// SQLite's file system interface ("The OS backend (VFS) to SQLite") laid over another one: every page is written with
-/// a sum and compared with it when it is read (decision 0021). A page that is not what was written is an error
-/// (`SQLITE_IOERR_DATA`) before anybody has seen it.
+/// a sum and compared with it when it is read (`docs/internals/storage.md`). A page that is not what was written is an
+/// error (`SQLITE_IOERR_DATA`) before anybody has seen it.
 ///
 /// Registered under a name of its own as long as a connection uses it. Databases that are opened by ATTACH are guarded
 /// as well: SQLite opens them through the interface of the connection.

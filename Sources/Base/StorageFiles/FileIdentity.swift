@@ -4,7 +4,7 @@ import Glibc
 /// Which file a path or a descriptor refers to.
 ///
 /// Asks for no timestamps, as `stat` would. Since Linux 6.13, the first write after somebody has read them gives the
-/// file a new one, and its sync may then have to write the inode as well (decision 61).
+/// file a new one, and its sync may then have to write the inode as well.
 struct FileIdentity: Equatable {
     private let deviceMajor: UInt32
     private let deviceMinor: UInt32

@@ -1,7 +1,8 @@
 package import Identifiers
 import Records
 
-/// Describes a backup: a snapshot of every group, and the log that brings all of them to one moment (decision 75).
+/// Describes a backup: a snapshot of every group, and the log that brings all of them to one moment
+/// (`docs/internals/backups.md`).
 package struct BackupManifest: Hashable, Sendable {
     /// Larger files are not read.
     package static let byteLimit = 64 << 20

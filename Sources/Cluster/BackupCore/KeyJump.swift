@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// Where a restored group continues its keys (decision 76).
+/// Where a restored group continues its keys (`docs/internals/backups.md`).
 ///
 /// Keys issued after the backup are lost with the old cluster, but workers and other systems still hold them. A fixed
 /// jump would repeat keys when one backup is restored twice, so the counter follows the clock, at 1,024 keys a

@@ -1,5 +1,5 @@
 /// Polls for a moment before a thread sleeps: on either side of a gateway, the other side often has something sooner
-/// than a sleeping thread wakes up. Where polling does not pay, it is left out more and more often (decision 201).
+/// than a sleeping thread wakes up. Where polling does not pay, it is left out more and more often.
 package struct BusyWait: Sendable {
     /// A poll that ends so many nanoseconds late has lost the core to a busy neighbour for a whole time slice.
     private static let crowdedNanoseconds: UInt64 = 1_000_000

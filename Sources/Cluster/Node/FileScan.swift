@@ -122,7 +122,7 @@ final class FileScan: Sendable {
         tell(found, about: .history(group: group))
     }
 
-    /// A damaged log is repaired in place (decision 202).
+    /// A damaged log is repaired in place (`docs/internals/snapshots.md`).
     private func scanLog() throws {
         let findings = try log.inspect(pause: pause)
         tell(findings, about: .log)

@@ -5,8 +5,8 @@ import RaftLog
 import ReplicaCore
 import Synchronization
 
-/// The threads that a node's groups share (decision 185): those that step them, those that save their states, and those
-/// that write their histories. None exists before it has something to do.
+/// The threads that a node's groups share (`docs/internals/node.md`): those that step them, those that save their
+/// states, and those that write their histories. None exists before it has something to do.
 final class GroupThreads: Sendable {
     /// Where the ticks of all groups lie, so that their heartbeats leave together. It differs from node to node:
     /// followers that tick at the same moment would split their votes more often.

@@ -18,7 +18,7 @@ package enum SleepState: Hashable, Sendable {
 }
 
 /// A group in which nothing happens sends no heartbeats and holds no elections; its host watches the other nodes for it
-/// (decision 187). Sleep only holds up the clocks, and no rule of safety depends on those.
+/// (`docs/internals/node.md`). Sleep only holds up the clocks, and no rule of safety depends on those.
 extension RaftNode {
     /// Whether this node leads, a majority lives, and all that live have all there is.
     package var canSleep: Bool {

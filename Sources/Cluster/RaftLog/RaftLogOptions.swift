@@ -14,8 +14,7 @@ package struct LogIdentity: Sendable, Hashable {
 
 /// How a log is opened.
 package struct RaftLogOptions: Sendable {
-    /// What is done at opening with the newest write of an earlier process, which may be in the system's cache alone
-    /// (decision 25).
+    /// What is done at opening with the newest write of an earlier process, which may be in the system's cache alone.
     package enum Settling: Sendable, Hashable {
         /// It is written over itself and synced.
         case rewrites
@@ -47,7 +46,7 @@ package struct RaftLogOptions: Sendable {
     package var settling: Settling
     /// Opens a damaged log for repair. The last segment has each group's term, vote and last index; entries in older
     /// segments count as lost, and the first write removes those segments. That write must bring a snapshot for every
-    /// group that fails `verify` (decision 62).
+    /// group that fails `verify` (`docs/internals/snapshots.md`).
     package var discardsOlderSegments = false
     /// Called once, on the thread that met it, when the disk fails: raise the alarm and exit.
     package var onFailure: (@Sendable (RaftLogError) -> Void)?

@@ -9,12 +9,12 @@ package import StateMachine
 ///
 /// Stored form: version, group time, key counter, chain, then the events to the end. If these are compressed the
 /// version is another one, and the number of their bytes comes before them. Events of one kind are much alike, so that
-/// a batch of many takes a sixth of its room: in the log, on the way to other members, and in the history (decision
-/// 54).
+/// a batch of many takes a sixth of its room: in the log, on the way to other members, and in the history
+/// (`docs/internals/commands.md`).
 package enum BatchEntry {
     package static let version: UInt8 = 2
     private static let compressedVersion: UInt8 = 3
-    /// An entry is never larger (architecture.md, section 3), nor are its events.
+    /// An entry is never larger (`docs/internals/commands.md`), nor are its events.
     package static let byteLimit = 4 << 20
     /// What an entry takes at most beside its events.
     package static let overheadLimit = 96

@@ -14,7 +14,7 @@ struct WatchSubject: Hashable, Sendable {
 
 /// Which node a leader tells that there is work, when several watch for it. Were all told at once, all would send a
 /// worker for the same job. So the node that was told last has a head start, and the leader's own node, whose requests
-/// need not be forwarded, never waits (decision 192).
+/// need not be forwarded, never waits (`docs/internals/groups.md`).
 struct HintOrder {
     /// In milliseconds. So long a job may wait for a node that does not come, while another has a worker for it.
     static let headStart: Int64 = 50

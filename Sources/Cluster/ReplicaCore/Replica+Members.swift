@@ -202,7 +202,7 @@ extension Replica {
     }
 
     /// A refused connection shows that a process is gone. If it led, nobody needs to wait for it to speak again: those
-    /// who saw the same do not stand by it either (architecture.md, section 6).
+    /// who saw the same do not stand by it either (`docs/internals/cluster.md`).
     func notePeerDied(_ node: NodeID, random: UInt64) {
         raft.reportUnreachable(node)
         guard raft.role != .leader, raft.leader == node else { return }

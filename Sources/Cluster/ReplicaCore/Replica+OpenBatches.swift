@@ -36,8 +36,8 @@ extension Replica {
         !isShowWanted && !isCheckWanted && group != GroupMachine.clusterGroup
     }
 
-    /// Has the states compared without holding up any batch (decision 208): the check entry is open like a batch
-    /// without events. The digest is taken now, and told once the entry is committed.
+    /// Has the states compared without holding up any batch: the check entry is open like a batch without events. The
+    /// digest is taken now, and told once the entry is committed.
     ///
     /// - Returns: whether something was proposed.
     func openCheck() throws -> Bool {

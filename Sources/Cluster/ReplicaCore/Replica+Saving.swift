@@ -26,9 +26,10 @@ struct Unsaved {
 }
 
 /// When the state is saved. What counts is the log: it is durable first, and supplies what the state lacks after a
-/// crash. So changes rest in memory for many batches (decision 0045): what came and went in between is never written,
-/// and no client waits for it. Who reads the database waits for a save (`releaseReads`). Another thread writes while
-/// this one goes on; nothing is executed only when there is as much again to be saved before that has ended.
+/// crash. So changes rest in memory for many batches (`docs/internals/storage.md`): what came and went in between is
+/// never written, and no client waits for it. Who reads the database waits for a save (`releaseReads`). Another thread
+/// writes while this one goes on; nothing is executed only when there is as much again to be saved before that has
+/// ended.
 extension Replica {
     /// There is something to be saved.
     func noteUnsaved() {
@@ -77,7 +78,7 @@ extension Replica {
         return time >= due || state.needsSaving || hasReadToRelease && time >= nextSaveForReaders
     }
 
-    /// Readers share a save: instances that end before it need not be saved at all (decision 0047).
+    /// Readers share a save: instances that end before it need not be saved at all.
     private var nextSaveForReaders: WallTime { unsaved.lastSave + limits.readMilliseconds }
 
     /// When a save is due by time.

@@ -15,7 +15,7 @@ extension Replica {
     /// Things whose time has come take turns with the clients, only so many at a time.
     func queueDue(now: GroupTime) throws {
         guard isSomethingDue(now: now) else { return }
-        // Chains leave the last room to clients, who would otherwise wait for the save with them (decision 105).
+        // Chains leave the last room to clients, who would otherwise wait for the save with them.
         if unsaved.isUnderWay, state.needsSavingSoon { unsaved.holdsChains = true }
         if !queue.hasContinuations, !unsaved.holdsChains { try queueContinuations(now: now) }
         if !queue.hasDue {

@@ -2,7 +2,7 @@ import Identifiers
 import RaftCore
 import StateMachine
 
-/// When a group in which nothing happens sleeps (decision 187).
+/// When a group in which nothing happens sleeps (`docs/internals/node.md`).
 package struct SleepTiming: Hashable, Sendable {
     /// For so many ticks a leader has had nothing to do.
     package var idleTicks = 30

@@ -8,7 +8,7 @@ package import StateMachine
 /// batch is committed or rolled back, and what may leave the node. What commands do and events mean is the machine's.
 /// Inputs in, actions out; the state is changed through its protocol; no clock, no I/O, no threads of its own.
 ///
-/// The life of a command is architecture.md, section 3.
+/// See `docs/internals/commands.md`.
 package final class Replica {
     var raft: RaftNode
     var state: any TransactionalState

@@ -167,7 +167,7 @@ package struct ReplicaLimits: Hashable, Sendable {
     /// whoever comes next waits for no longer than these take.
     package var workPerBatch: Int64 = 2_000
     package var backgroundWorkPerBatch: Int64 = 500
-    /// Between two turns of a chain that is ahead of those who take its work (decision 105).
+    /// Between two turns of a chain that is ahead of those who take its work.
     package var aheadMilliseconds: Int64 = 200
     /// What an instance may do by itself: at once, a second, and in all before an operator must decide.
     package var instanceBurst: Int64 = 10_000

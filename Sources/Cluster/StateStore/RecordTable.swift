@@ -54,7 +54,8 @@ protocol AnyRecordTable: AnyObject {
 /// The rows of one kind of record: those that differ from SQLite's are in memory, in a layer over SQLite's; while they
 /// are being saved, what changes is in another layer over that. Statements follow from the declaration (`Record`).
 ///
-/// What a method does with the rows of the records that change most is compiled for these (decision 32).
+/// What a method does with the rows of the records that change most is compiled for these
+/// (`docs/internals/storage.md`).
 final class RecordTable<Element: Record>: AnyRecordTable {
     /// Reads what was saved last.
     let database: Database

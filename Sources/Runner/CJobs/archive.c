@@ -1,4 +1,4 @@
-/* libarchive brings a dozen libraries along, so only a runner with a job that needs it loads it (decision 163). */
+/* libarchive brings a dozen libraries along, so only a runner with a job that needs it loads it. */
 #define _GNU_SOURCE
 #include "CJobs.h"
 

@@ -1,5 +1,5 @@
 /* The keeper is a fork of a process with threads, so it makes system calls and nothing else: no allocation, no lock.
- * That is why it is in C (decision 160). It runs one program after the other: that fork is dear (decision 164). */
+ * That is why it is in C (docs/internals/runners.md). It runs one program after the other: that fork is dear. */
 #define _GNU_SOURCE
 #include "CJobs.h"
 

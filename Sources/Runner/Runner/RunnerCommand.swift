@@ -10,7 +10,7 @@ package struct RunnerCommand: AsyncParsableCommand {
         abstract: "Run built-in jobs: " + BuiltInJobs.declarations.map(\.name).joined(separator: ", ") + ".",
         discussion: """
             Whoever may deploy a process can make a runner do all that it allows, as the user that it runs as. It \
-            takes shell, HTTP and file jobs only if you allow a command, a host or a folder. See docs/runners.md.
+            takes shell, HTTP and file jobs only if you allow a command, a host or a folder. See docs/guides/runners.md.
 
             A runner may run on any machine that reaches the cluster. "thalweg serve --runner" has a node start its own.
 

@@ -117,7 +117,7 @@ struct SimulateCommand: ParsableCommand {
             .joined(separator: " ")
     }
 
-    /// The table of docs/internals/testing.md.
+    /// Prints which invariant catches each planted defect.
     private func proveDefects(_ scenario: any Scenario) throws {
         print("| defect | caught by | first seed | seeds of \(self.seeds) |")
         print("|---|---|---|---|")

@@ -17,7 +17,7 @@ import ServiceLifecycle
 struct OwnRunnerOptions: ParsableArguments {
     @Flag(
         name: .customLong("runner"),
-        help: "Start a runner for built-in jobs. Whoever may deploy can use all it allows: see docs/runners.md."
+        help: "Start a runner for built-in jobs. Whoever may deploy can use all it allows: see docs/guides/runners.md."
     )
     var isOn = false
 
@@ -128,7 +128,7 @@ struct OwnRunnerOptions: ParsableArguments {
     }
 
     /// The runner, and a door of its own on loopback: there it needs no certificate and no account, whatever clients
-    /// need, and nobody else gets in (decision 160). In the order of their start.
+    /// need, and nobody else gets in (`docs/internals/runners.md`). In the order of their start.
     ///
     /// - Parameter api: gets the runner's metrics.
     func runner(of node: ThalwegNode, _ api: inout HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger)

@@ -1,7 +1,7 @@
 import Hashing
 
-/// Decides which passwords are known, which are worth a slow hash, and which have to wait (decision 90). No account is
-/// ever locked: all limits are by the address that tries.
+/// Decides which passwords are known, which are worth a slow hash, and which have to wait
+/// (`docs/internals/security.md`). No account is ever locked: all limits are by the address that tries.
 struct LoginThrottle {
     enum Decision: Equatable {
         case known

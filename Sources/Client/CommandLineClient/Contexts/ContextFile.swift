@@ -2,7 +2,7 @@ import Glibc
 import JSON
 import ProcessKit
 
-/// The saved contexts of a user (decision 121).
+/// The saved contexts of a user (`docs/internals/security.md`).
 ///
 /// ```json
 /// {"current": "prod", "contexts": {"prod": {"url": "https://a:8080,https://b:8080", "user": "ada"}}}

@@ -4,7 +4,7 @@ import Glibc
 import Synchronization
 
 /// A libuv loop on a thread of its own. What it runs belongs to its thread; others reach it with `post`. While that
-/// thread sleeps, another one may stand in for it to write a few bytes (`write`, decision 210).
+/// thread sleeps, another one may stand in for it to write a few bytes (`write`, `docs/internals/cluster.md`).
 ///
 /// `@unchecked Sendable`: the inbox is behind a mutex, `uv_async_send` is allowed from any thread while the inbox is
 /// open, and everything else is touched before the thread starts or by whoever has the `turn`.

@@ -3,7 +3,7 @@ import Identifiers
 import StateStore
 import Synchronization
 
-/// Takes one backup of a running cluster (decisions 75 and 103).
+/// Takes one backup of a running cluster (`docs/internals/backups.md`).
 ///
 /// All groups are pinned, and their logs are archived until just after that. What was committed at that moment is a
 /// consistent cut which every snapshot can be rolled forward to. Only then are they copied, however long that takes.

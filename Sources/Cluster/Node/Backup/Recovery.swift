@@ -7,7 +7,7 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// Makes a new cluster from the survivors of a lost majority (decision 77).
+/// Makes a new cluster from the survivors of a lost majority (`docs/internals/backups.md`).
 ///
 /// Runs one survivor without its API, takes a backup of the best replica of each group, and restores that. The old
 /// data folders stay valid, so the old cluster can still be revived until the new one has taken work.

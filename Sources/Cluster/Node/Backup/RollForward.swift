@@ -12,7 +12,8 @@ import StateStore
 /// Installs a backup's snapshots in a new data folder and replays its log to a consistent cut. Blocks.
 struct RollForward {
     enum Purpose {
-        /// Trusts files with the right hash: their rows were summed up when the backup was taken (decision 102).
+        /// Trusts files with the right hash: their rows were summed up when the backup was taken
+        /// (`docs/internals/backups.md`).
         case restore
         /// Sums up the rows again.
         case verify

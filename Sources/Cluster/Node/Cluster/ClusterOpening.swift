@@ -3,7 +3,7 @@ import Gateway
 import Glibc
 import Outcomes
 
-/// Turns a single server into a cluster of one node, which others can join (decision 120).
+/// Turns a single server into a cluster of one node, which others can join (`docs/internals/cluster.md`).
 ///
 /// The operator's wish is the file `opening` in the data folder. Whoever next has the folder to themselves marks the
 /// identity and renames that file to `cluster`; after a crash between the two, the next start does the rest.

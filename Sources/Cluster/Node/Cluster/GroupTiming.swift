@@ -3,7 +3,7 @@
 /// A follower waits 600 to 1,200 ms for a sign of life that comes every 100 ms before it asks for votes. The lower
 /// bound must outlast what happens on sound machines: a disk that syncs for 100 to 300 ms, a busy core, a lost packet
 /// that TCP sends again after 200 ms. The upper bound keeps the silence of a host below two seconds, vote included. A
-/// process that dies is noticed without these times, by the refused connection (architecture.md, section 6).
+/// process that dies is noticed without these times, by the refused connection (`docs/internals/cluster.md`).
 enum GroupTiming {
     static let heartbeatTicks = 2
     static let electionTicks = 12

@@ -5,8 +5,8 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// Takes the right to lead from this node while its wall clock differs from the others' (architecture.md, section 3):
-/// timers and deadlines would be wrong. Hands groups over that others are meant to lead.
+/// Takes the right to lead from this node while its wall clock differs from the others': timers and deadlines would be
+/// wrong. Hands groups over that others are meant to lead.
 final class HealthWatch: Sendable {
     private let link: ClusterLink
     private let right: LeadershipRight

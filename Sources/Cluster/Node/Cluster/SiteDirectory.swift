@@ -4,7 +4,7 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// The site and the election priority of every node that this one has met (decision 78).
+/// The site and the election priority of every node that this one has met (`docs/internals/cluster.md`).
 ///
 /// Nodes tell each other when they connect. The file `sites` remembers it, a line for each node, so that the site of a
 /// node that is down is still known after a restart. Safety never depends on it.

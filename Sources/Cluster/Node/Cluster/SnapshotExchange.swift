@@ -30,7 +30,7 @@ final class SnapshotExchange: SnapshotInstalling {
         var folder: String
     }
 
-    /// A snapshot whose files are served while they grow (decision 212).
+    /// A snapshot whose files are served while they grow (`docs/internals/snapshots.md`).
     private struct Draft {
         let files: Made
         /// The encoded request that tells a follower of it.

@@ -9,8 +9,8 @@ import Synchronization
 /// Fetches the snapshots that leaders offer to this node, and gives each to its replica once it is here. Which, from
 /// whom and when is decided by a `SnapshotArrival` for each group.
 ///
-/// The files of a snapshot that is announced are fetched while they are made (decision 212). That only saves time:
-/// nothing is used that the offer does not name with its hash.
+/// The files of a snapshot that is announced are fetched while they are made (`docs/internals/snapshots.md`). That only
+/// saves time: nothing is used that the offer does not name with its hash.
 final class SnapshotReceiver: Sendable {
     /// Downloads a file from an offset on.
     typealias Download =

@@ -113,7 +113,7 @@ package struct NodeStatus: StatusGateway {
     }
 
     /// Those that no node can serve, as long as another group of instances has a leader: to send clients away from this
-    /// node would stop that one, too (`docs/decisions/0191`).
+    /// node would stop that one, too.
     private func groupsThatAreDown(_ directory: GroupDirectory) -> Set<GroupID> {
         guard let reach = link?.reach, groups.placement.visibleCount > 1,
             groups.instances.contains(where: { directory.leader(of: $0.group) != nil })

@@ -4,7 +4,7 @@ import ReplicaCore
 import Synchronization
 
 /// Keeps the leader of a group of instances from executing commands until it has what was deployed while the group had
-/// no leader (`docs/decisions/0190`). `ClusterBacklog` decides.
+/// no leader (`docs/internals/groups.md`). `ClusterBacklog` decides.
 struct LeaderBriefing: Sendable {
     private static let pause = Duration.milliseconds(20)
     /// For how many milliseconds group 0 is waited for while a majority of its voters is in reach.

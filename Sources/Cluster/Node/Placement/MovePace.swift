@@ -4,7 +4,7 @@ import ReplicaCore
 import Synchronization
 
 /// Slows down the making, fetching and checking of snapshots for replicas that move, and notes how far each is
-/// (`docs/decisions/0189`). `PlacementSurvey` says whether, anew at each step; `CopyThrottle` says how much.
+/// (`docs/internals/placement.md`). `PlacementSurvey` says whether, anew at each step; `CopyThrottle` says how much.
 final class MovePace: Sendable {
     /// One snapshot that is being made or fetched. Its calls may block, and may come from several threads.
     final class Copy: Sendable {

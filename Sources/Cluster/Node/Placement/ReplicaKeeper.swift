@@ -8,7 +8,7 @@ import StateStore
 import Synchronization
 
 /// Starts and ends replicas while the node runs. One that ends loses its state and its history, but keeps its term, its
-/// vote and the end of its log: to its group it is a member that is switched off (`docs/decisions/0066`).
+/// vote and the end of its log: to its group it is a member that is switched off (`docs/internals/placement.md`).
 final class ReplicaKeeper: Sendable {
     private let base: NodeBase
     private let starter: GroupStarter

@@ -182,8 +182,8 @@ struct SegmentContents {
 
     /// Writes the last batch over itself and syncs it. All before it were synced before it was begun, but it may have
     /// been read from the system's cache alone: the process that wrote it was killed within the sync, or the sync
-    /// failed (decision 25). The same bytes at the same place are safe to write at any moment. Where the segment has
-    /// only its beginning, the same may be true of the end of the one before.
+    /// failed. The same bytes at the same place are safe to write at any moment. Where the segment has only its
+    /// beginning, the same may be true of the end of the one before.
     private func settle(_ folder: SegmentFolder, _ settling: RaftLogOptions.Settling) throws {
         guard settling != .nothing, folder.isSynced else { return }
         let (bytes, batch) = self.newest

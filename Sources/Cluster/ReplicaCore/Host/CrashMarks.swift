@@ -16,8 +16,8 @@ package struct CrashRecord: Hashable, Sendable {
 }
 
 /// What has ended processes of the cluster, as far as a node knows: one poisoned command or timer is put aside after
-/// its second crash, wherever that was (architecture.md, section 2). Nothing is forgotten before it is quarantined by a
-/// committed event.
+/// its second crash, wherever that was (`docs/internals/commands.md`). Nothing is forgotten before it is quarantined by
+/// a committed event.
 package struct CrashMarks: Sendable {
     /// How often a command may end processes before it is put aside.
     package static let limit = 2

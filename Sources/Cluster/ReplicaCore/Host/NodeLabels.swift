@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// Where a node stands and how much it should lead, as its operator says (decision 78).
+/// Where a node stands and how much it should lead, as its operator says (`docs/internals/cluster.md`).
 package struct NodeLabels: Hashable, Sendable {
     package static let priorities = 0...100
     /// Those of a node that was given none.

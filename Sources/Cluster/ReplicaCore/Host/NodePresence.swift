@@ -1,7 +1,7 @@
 package import Identifiers
 
 /// Watches the other nodes for all groups that sleep: one sign of life between two nodes stands for all their
-/// heartbeats (decision 188). What it returns is given to every replica of a group of instances.
+/// heartbeats (`docs/internals/node.md`). What it returns is given to every replica of a group of instances.
 package struct NodePresence: Sendable {
     /// A sign is sent as often as a heartbeat would be.
     private static let signTicks: Int64 = 2

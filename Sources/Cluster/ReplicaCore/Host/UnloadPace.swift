@@ -1,8 +1,8 @@
 package import Identifiers
 
-/// When a group that sleeps gives back what its database has parsed and compiled (decision 199). To make that again
-/// takes time, so a group that is woken often does it seldom. It is repeated, at growing distances, because reading
-/// alone brings it back, too.
+/// When a group that sleeps gives back what its database has parsed and compiled (`docs/internals/node.md`). To make
+/// that again takes time, so a group that is woken often does it seldom. It is repeated, at growing distances, because
+/// reading alone brings it back, too.
 package struct UnloadPace: Sendable {
     private static let shortestGap: Int64 = 10_000
     private static let longestGap: Int64 = 640_000

@@ -1,8 +1,8 @@
 package import Identifiers
 
-/// How much less often than usual a group writes its history and saves its state (decision 186). Each such step costs
-/// the same pages and syncs whatever is in it, so a group that has an eighth of a node's load waits eight times as long
-/// and writes steps of the usual size. One that has little to do keeps the usual times: there is little to gain.
+/// How much less often than usual a group writes its history and saves its state. Each such step costs the same pages
+/// and syncs whatever is in it, so a group that has an eighth of a node's load waits eight times as long and writes
+/// steps of the usual size. One that has little to do keeps the usual times: there is little to gain.
 package struct WritePace: Sendable {
     /// Instances a second that fill the steps at the usual times.
     private static let fullRate: Int64 = 2_000

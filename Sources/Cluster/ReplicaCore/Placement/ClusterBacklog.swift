@@ -1,7 +1,7 @@
 package import Identifiers
 
 /// What group 0 has sent to the groups of instances and they have not acknowledged, as one replica of group 0 has it.
-/// Every node has such a replica, so every leader can see whether its group is behind (`docs/decisions/0190`).
+/// Every node has such a replica, so every leader can see whether its group is behind (`docs/internals/groups.md`).
 package struct ClusterBacklog: Hashable, Sendable {
     /// Sequences of the transfers to one group.
     package struct Link: Hashable, Sendable {

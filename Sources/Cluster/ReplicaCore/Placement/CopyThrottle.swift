@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// Keeps the copies of all replicas that move to or from a node below one rate (`docs/decisions/0189`).
+/// Keeps the copies of all replicas that move to or from a node below one rate (`docs/internals/placement.md`).
 package struct CopyThrottle: Sendable {
     /// What is not counted in bytes, such as checking rows, rests so many times as long as it has worked.
     package static let restFactor = 9

@@ -2,7 +2,7 @@ import Identifiers
 import RaftCore
 
 /// The questions that make reads linearizable: who waits for which of them, and when one is asked anew. Callers that
-/// come while a question is under way share the next one (architecture.md, section 3).
+/// come while a question is under way share the next one.
 struct ReadQuestions: Sendable {
     private struct Waiter {
         var caller: Requests.Caller

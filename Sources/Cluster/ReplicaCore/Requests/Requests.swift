@@ -9,7 +9,7 @@ import StateMachine
 ///
 /// What was surely not executed is asked again; what may have been is asked again under the same name, whose first
 /// answer the leader remembers, but not of a third leader; what is still unknown at the deadline is said to be so
-/// (architecture.md, section 3).
+/// (`docs/internals/commands.md`).
 package struct Requests: Sendable {
     /// Stands for one who waits for an answer.
     package typealias Caller = UInt64

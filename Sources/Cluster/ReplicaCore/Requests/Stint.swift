@@ -1,5 +1,5 @@
 /// A busy node sends its new instances to one group for a while, mostly one that it leads. They then share their
-/// batches, and neither they nor their jobs are forwarded (decision 192).
+/// batches, and neither they nor their jobs are forwarded (`docs/internals/groups.md`).
 struct Stint: Sendable {
     /// So many groups are compared for one choice, however many there are.
     static let compared = 16

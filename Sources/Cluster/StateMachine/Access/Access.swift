@@ -1,7 +1,7 @@
 package import Records
 
 /// What somebody who has logged in may do. The node that takes a request works it out; it travels with a command, and
-/// the group checks it against its state (decision 91).
+/// the group checks it against its state (`docs/internals/security.md`).
 package final class Access: Sendable {
     /// As a resource id: all of them.
     package static let everything = "*"

@@ -3,7 +3,7 @@ import Records
 /// Where the rows of a layer are, by their ids: a hash table with chains.
 ///
 /// A dictionary scatters ids that are used together, so that nearly every look waits for slow memory. Here ids that
-/// follow each other have their chains side by side (decision 205).
+/// follow each other have their chains side by side.
 struct RowPlaces<ID: RecordID> {
     private struct Link {
         var id: ID

@@ -35,7 +35,7 @@ enum Destination: Sendable {
     }
 }
 
-/// The file that `thalweg serve --alarms` names (`docs/alarms.md`).
+/// The file that `thalweg serve --alarms` names (`docs/guides/alarms.md`).
 package struct AlarmSettings: Sendable {
     package static let byteLimit = 256 << 10
 

@@ -2,7 +2,7 @@ import Alarms
 import Identifiers
 
 /// Decides where changes of alarms are kept and whether this node notifies: the leader of group 0 does both for the
-/// cluster, and when nobody can, each node does them for itself (decision 71).
+/// cluster, and when nobody can, each node does them for itself (`docs/internals/cluster.md`).
 struct AlarmKeeper: Sendable {
     /// How long a node waits for the cluster before it goes on alone, in milliseconds: several elections.
     private static let patience: Int64 = 5_000

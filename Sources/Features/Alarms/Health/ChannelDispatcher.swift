@@ -1,7 +1,7 @@
 import Alarms
 import Identifiers
 
-/// Decides what one channel is sent next (decision 71).
+/// Decides what one channel is sent next (`docs/internals/cluster.md`).
 ///
 /// There is no queue: what is owed follows from the book. One notice is under way at a time, and the next waits until
 /// the book says that it was delivered, so a new leader repeats one at most.

@@ -24,7 +24,7 @@ extension AlarmsFeature {
 package struct AlarmOptions: ParsableArguments, Sendable {
     @Option(
         help: ArgumentHelp(
-            "A JSON file that says where alarms are sent: see docs/alarms.md. Read again on SIGHUP.",
+            "A JSON file that says where alarms are sent: see docs/guides/alarms.md. Read again on SIGHUP.",
             valueName: "file"
         ),
         completion: .file()

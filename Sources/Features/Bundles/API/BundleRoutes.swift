@@ -38,7 +38,8 @@ package enum BundleRoutes {
     /// A large bundle takes long, and must not hold up the connections that share a thread with its own.
     private static let compiler = SlowLane("bundles", limit: 64)
 
-    /// The files of a deployment, with each bundle's model in its place. No group ever sees YAML (decision 150).
+    /// The files of a deployment, with each bundle's model in its place. No group ever sees YAML
+    /// (`docs/internals/runners.md`).
     package static func compiled(_ resources: [DeploymentResource]) async throws -> [DeploymentResource] {
         guard resources.contains(where: { BundleFile.isNamed($0.name) }) else { return resources }
         guard let result = await compiler.run({ Result { try compile(resources) } }) else {

@@ -2,7 +2,8 @@ package import BPMNParsing
 package import JobSchema
 
 /// A bundle as the BPMN model that is deployed for it. The same file always gives the same bytes. They contain the
-/// file, and they are all that is stored: no later compiler has a say in what was deployed (decision 150).
+/// file, and they are all that is stored: no later compiler has a say in what was deployed
+/// (`docs/internals/runners.md`).
 package struct CompiledBundle: Hashable, Sendable {
     /// A variable that a run is started with.
     package struct Input: Hashable, Sendable {

@@ -4,7 +4,7 @@ import JSON
 import NIOHTTP1
 import StateMachine
 
-/// Other clusters, which administrators reach through this node (decision 131).
+/// Other clusters, which administrators reach through this node (`docs/internals/http.md`).
 enum FleetRoutes {
     /// Whatever the other cluster answers.
     private static let relayed = [Route.Success.other("*/*")]

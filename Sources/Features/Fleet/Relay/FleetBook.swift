@@ -2,7 +2,7 @@ import Dispatch
 import JSON
 import Synchronization
 
-/// The other clusters that this node reaches for its administrators (decision 131).
+/// The other clusters that this node reaches for its administrators (`docs/internals/http.md`).
 package final class FleetBook: Sendable {
     private static let memberLimit = 200
 

@@ -7,7 +7,7 @@ import Outcomes
 import StateMachine
 import Synchronization
 
-/// Collects this node's entries for the audit log, and sends them in batches (decision 93).
+/// Collects this node's entries for the audit log, and sends them in batches (`docs/internals/security.md`).
 final class AuditWriter: Sendable {
     /// What makes requests the same for folding.
     private struct Fold: Hashable {

@@ -5,7 +5,7 @@ import StateMachine
 import Synchronization
 
 /// Keeps tenants within their quotas of instances and bytes, by figures that it reads from the state now and then
-/// (decision 112). The engine knows nothing of quotas.
+/// (`docs/internals/security.md`). The engine knows nothing of quotas.
 final class UsageMeter: Sendable {
     private struct Account {
         /// Nil before the first measurement that worked.

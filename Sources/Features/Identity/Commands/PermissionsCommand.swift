@@ -51,7 +51,7 @@ struct PermissionsCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Grant permissions on a resource, and print the key that revokes them.",
             discussion: """
-                docs/security.md lists the types and their permissions.
+                docs/reference/permissions.md lists the types and their permissions.
 
                 Example:
                   thalweg permissions grant --group sales PROCESS_DEFINITION order \\

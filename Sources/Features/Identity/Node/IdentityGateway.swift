@@ -1,6 +1,6 @@
 package import Identity
 
-/// Tells who may log in and what they may do, from this node's own copy (decision 92).
+/// Tells who may log in and what they may do, from this node's own copy (`docs/internals/security.md`).
 package protocol IdentityGateway: Sendable {
     /// What the node has at this moment, however old.
     var lastKnown: IdentityBook { get }

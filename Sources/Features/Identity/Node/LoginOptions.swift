@@ -10,7 +10,7 @@ package import Node
 package struct LoginOptions: ParsableArguments {
     private static let setupTokenFile = "setup-token"
 
-    @Flag(help: "Require a login, check permissions and keep an audit log: see docs/security.md.")
+    @Flag(help: "Require a login, check permissions and keep an audit log: see docs/guides/security.md.")
     package var auth = false
 
     @Flag(help: "Isolate tenants: users see only the tenants that they are members of.")

@@ -7,8 +7,8 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// This node's copy of the identities, and the lease under which it uses them (decision 92). A lease is renewed only
-/// while requests come, so a server without login does none of this.
+/// This node's copy of the identities, and the lease under which it uses them (`docs/internals/security.md`). A lease
+/// is renewed only while requests come, so a server without login does none of this.
 final class NodeIdentities: IdentityGateway {
     /// For how long a copy counts after the node began to confirm it. Longer than an election takes.
     private static let lease = Duration.seconds(2)

@@ -4,7 +4,7 @@ import JSON
 import Objects
 import StateMachine
 
-/// Turns a query over the fields of JSON objects into a search over their terms (decision 171).
+/// Turns a query over the fields of JSON objects into a search over their terms (`docs/internals/objects.md`).
 struct ObjectQuery {
     static let shape = Shape.search(.of(.object), filter: .variables, sortField: .name)
 

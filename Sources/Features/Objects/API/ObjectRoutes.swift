@@ -6,7 +6,7 @@ import NIOHTTP1
 import Objects
 import StateMachine
 
-/// Objects and their collections (docs/objects.md).
+/// Objects and their collections (docs/guides/objects.md).
 enum ObjectRoutes {
     private static let object = "/thalweg/v1/objects/{collection}/{name}"
     private static let collection = "/thalweg/v1/collections/{collection}"

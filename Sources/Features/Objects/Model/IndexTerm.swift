@@ -1,8 +1,9 @@
 import Hashing
 package import JSON
 
-/// A field of a JSON value as an index keeps it: a text whose bytes are in the order of the values (decision 171). Its
-/// first letter says the type, so booleans come before numbers, and numbers before texts.
+/// A field of a JSON value as an index keeps it: a text whose bytes are in the order of the values
+/// (`docs/internals/objects.md`). Its first letter says the type, so booleans come before numbers, and numbers before
+/// texts.
 package enum IndexTerm {
     package static let columns = (1...ObjectLimits.indexes).map { "term\($0)" }
     static let none = [String?](repeating: nil, count: ObjectLimits.indexes)

@@ -41,7 +41,7 @@ extension Permission {
     package static let deleteObject = Permission("DOCUMENT", "DELETE")
 }
 
-/// The bounds of the store (decision 170).
+/// The bounds of the store (`docs/internals/objects.md`).
 package enum ObjectLimits {
     package static let objectBytes: Int64 = 5 << 30
     package static let chunkBytes = 4 << 20

@@ -1,6 +1,6 @@
 package import Objects
 
-/// The bytes of one chunk, in memory that is lent for as long as this lives (decision 175).
+/// The bytes of one chunk, in memory that is lent for as long as this lives (`docs/internals/objects.md`).
 ///
 /// `@unchecked Sendable`: whoever gets it empty fills it alone, and hands it on only to be read.
 package final class ChunkBuffer: @unchecked Sendable {

@@ -1,8 +1,8 @@
 import Objects
 import Synchronization
 
-/// Lends the memory for chunks (decision 175). It is aligned, so that the disk can read and write it directly, and it
-/// is used again, because fresh pages cost more than copying or hashing what they hold.
+/// Lends the memory for chunks (`docs/internals/objects.md`). It is aligned, so that the disk can read and write it
+/// directly, and it is used again, because fresh pages cost more than copying or hashing what they hold.
 enum ChunkMemory {
     /// `@unchecked Sendable`: nobody else has this memory.
     private struct Spare: @unchecked Sendable {

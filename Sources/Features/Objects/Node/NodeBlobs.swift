@@ -37,7 +37,7 @@ struct NodeBlobs: BlobGateway {
     func reserveMemory(size: Int64?) throws -> any Sendable { try exchange.store.reserveMemory(size: size) }
 }
 
-/// Each chunk is written here, and the other holders fetch it from here (decision 172).
+/// Each chunk is written here, and the other holders fetch it from here (`docs/internals/objects.md`).
 private final class NodeUpload: BlobUpload {
     private struct Progress {
         /// Requests to hold a chunk that are not answered yet. A quorum does not wait for them.

@@ -7,7 +7,8 @@ import NIOHTTP1
 import ProcessEngine
 import Runners
 
-/// Logs that are longer than what is replicated. Nodes only keep and hand out their bytes (decision 165).
+/// Logs that are longer than what is replicated. Nodes only keep and hand out their bytes
+/// (`docs/internals/runners.md`).
 enum WholeLogRoutes {
     private static let parts = "/thalweg/v1/job-logs/parts"
 

@@ -1,6 +1,6 @@
 package import Gateway
 
-/// A stretch of the whole log of one attempt at a job, which one node keeps (decision 165).
+/// A stretch of the whole log of one attempt at a job, which one node keeps (`docs/internals/runners.md`).
 package struct JobLogPart: Hashable, Sendable {
     package var node: UInt64 = 0
     package var jobKey: Int64 = 0

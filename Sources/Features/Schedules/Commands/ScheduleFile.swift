@@ -2,7 +2,7 @@ import Bundles
 import CommandLineClient
 import JSON
 
-/// A YAML file with calendars and schedules, each under its name (docs/schedules.md). The server checks the
+/// A YAML file with calendars and schedules, each under its name (docs/guides/schedules.md). The server checks the
 /// definitions; here they only become JSON.
 struct ScheduleFile {
     private static let byteLimit = 16 << 20

@@ -5,8 +5,8 @@ import Outcomes
 import Schedules
 import StateMachine
 
-/// Looks at the folder of one schedule, once a second: network folders announce no changes. `.work` is its only
-/// memory, so after a crash it goes on with what is there (decision 143).
+/// Looks at the folder of one schedule, once a second: network folders announce no changes. `.work` is its only memory,
+/// so after a crash it goes on with what is there (`docs/internals/schedules.md`).
 struct FolderWatch {
     /// A schedule that takes files.
     struct Subject: Hashable, Sendable {

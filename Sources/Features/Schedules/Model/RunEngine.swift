@@ -1,8 +1,8 @@
 import Records
 package import StateMachine
 
-/// What schedules need of whoever executes processes (decision 140). Everything happens within the transaction that is
-/// passed, so a run and its instance are committed together or not at all.
+/// What schedules need of whoever executes processes (`docs/internals/schedules.md`). Everything happens within the
+/// transaction that is passed, so a run and its instance are committed together or not at all.
 package protocol RunEngine: Sendable {
     func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) throws -> Bool
 

@@ -2,7 +2,7 @@ import CJobs
 import Compression
 
 /// All that one attempt writes, as one text on its way to a node: compressed, and only if the replicated log cannot
-/// take it (decision 165). Lines of the streams stand in the order in which they became whole.
+/// take it (`docs/internals/runners.md`). Lines of the streams stand in the order in which they became whole.
 package struct WholeLog: Sendable {
     /// What one request carries.
     package struct Piece: Equatable, Sendable {

@@ -6,8 +6,8 @@ import JSON
 import JobKit
 import Rows
 
-/// The actions `rows` and `files`, which loops are made of (decision 166). Without `page` they find the pages; with one
-/// of these they give its items.
+/// The actions `rows` and `files`, which loops are made of (`docs/internals/runners.md`). Without `page` they find the
+/// pages; with one of these they give its items.
 extension FileJob {
     static let pageItems = 500
     /// A page ends with the row that takes it beyond this.

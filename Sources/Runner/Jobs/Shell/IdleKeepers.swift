@@ -3,7 +3,7 @@ import Glibc
 import JobKit
 import Synchronization
 
-/// The keepers of this process that wait for another program (decision 164).
+/// The keepers of this process that wait for another program.
 enum IdleKeepers {
     /// The one that has waited longest comes first.
     private static let all = Mutex<[(keeper: cjobs_keeper, since: Int64)]>([])

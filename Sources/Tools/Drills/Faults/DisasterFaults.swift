@@ -2,7 +2,7 @@ import Foundation
 import JSON
 import ProcessKit
 
-/// Machines that are gone for good, and the ways back of `docs/recovery.md`, by an operator's commands.
+/// Machines that are gone for good, and the ways back of `docs/guides/recovery.md`, by an operator's commands.
 extension FaultInjector {
     /// How long a new node may take to get all data and its vote, in seconds.
     private static let rejoinLimit = 900.0

@@ -1,7 +1,7 @@
 import JSON
 import ProcessKit
 
-/// A single server grows into a cluster, and a cluster is upgraded: by the steps of docs/operations.md and
+/// A single server grows into a cluster, and a cluster is upgraded: by the steps of docs/guides/cluster.md and
 /// docs/upgrade.md.
 extension FaultInjector {
     func grow(_ record: inout FaultRecord) throws {

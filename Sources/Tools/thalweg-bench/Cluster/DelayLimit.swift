@@ -1,5 +1,5 @@
 /// The most instances that clients with one open request each can create and complete over delayed links, with any
-/// system that answers only what a quorum has (decision 203).
+/// system that answers only what a quorum has (`docs/internals/benchmarks.md`).
 struct DelayLimit {
     /// The name of the detail that compares the limit with etcd.
     static let toPuts = "limit to etcd's puts"

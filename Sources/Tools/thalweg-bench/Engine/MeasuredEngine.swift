@@ -127,7 +127,7 @@ final class MeasuredEngine {
 
     /// Gives the first stored chain a turn.
     ///
-    /// - Parameter keepsPace: whether one that is ahead of its workers has to wait, as under a leader (decision 105).
+    /// - Parameter keepsPace: whether one that is ahead of its workers has to wait, as under a leader.
     /// - Returns: false if none had a turn.
     private func takeTurn(keepsPace: Bool) throws -> Bool {
         let (machine, state) = (self.instances.machine, self.instances.state)

@@ -71,7 +71,7 @@ extension Call {
     /// Writes the items that some rows of a page stand for.
     package typealias ItemWriter = (_ rows: [ViewRow], _ writer: inout JSONWriter) async throws -> Void
 
-    /// Runs a search, of which only one part is in memory at a time (decision 117).
+    /// Runs a search, of which only one part is in memory at a time (`docs/internals/http.md`).
     ///
     /// - Parameter partBytes: what the rows of one part may weigh.
     package func answer(_ request: SearchRequest, partBytes: Int = PartedPage.partBytes, items: ItemWriter) async throws

@@ -4,7 +4,7 @@ import NIOCore
 import Synchronization
 
 /// Keeps an event loop awake while the server's only active client waits for its answer, so that the group's thread
-/// need not wake it (decision 201). It belongs to one connection, and is used on its loop.
+/// need not wake it. It belongs to one connection, and is used on its loop.
 final class AnswerWatch {
     /// Numbers the requests of all connections of a server.
     final class Arrivals: Sendable {

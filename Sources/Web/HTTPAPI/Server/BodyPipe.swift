@@ -1,8 +1,8 @@
 package import NIOCore
 import Synchronization
 
-/// Carries a body from its connection to an operation that reads it while it arrives (decision 174). The connection
-/// reads only as fast as the operation takes.
+/// Carries a body from its connection to an operation that reads it while it arrives (`docs/internals/http.md`). The
+/// connection reads only as fast as the operation takes.
 final class BodyPipe: Sendable {
     private struct State {
         var pieces: [ByteBuffer] = []

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Bounds the memory that large bodies take together while they are on their way (decision 110).
+/// Bounds the memory that large bodies take together while they are on their way (`docs/internals/http.md`).
 final class BodyRoom: Sendable {
     /// One body's part of the room, which is free again when this is gone.
     final class Share: Sendable {

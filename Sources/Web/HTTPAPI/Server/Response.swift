@@ -50,7 +50,7 @@ package struct Response: Sendable {
         )
     }
 
-    /// Head and body in one piece, as HTTP/1.1 has them (decision 206). The parameters are those of `head`.
+    /// Head and body in one piece, as HTTP/1.1 has them. The parameters are those of `head`.
     ///
     /// - Returns: nil unless all of the body is at hand, and so small that it is cheaper to copy than to send apart.
     func serialized(date: String, connection: String?, withBody: Bool) -> ByteBuffer? {

@@ -3,7 +3,7 @@ import Synchronization
 
 /// Bounds the connections of a server and of each address. When there is no room, the one that has kept the server
 /// waiting longest makes way. Long waits may not take all seats, so there is always such a one, and nobody can lock out
-/// new clients or health checks (decision 110).
+/// new clients or health checks (`docs/internals/http.md`).
 final class Seats: Sendable {
     /// The place of a connection, or of a stream of an HTTP/2 connection.
     final class Seat: Sendable {

@@ -3,8 +3,9 @@ import Glibc
 import NIOCore
 import Synchronization
 
-/// Where large bodies wait while they are on their way from or to a client (decision 115): one file without a name, in
-/// blocks. It is open only while something is in it, and is read and written on a thread that serves no connection.
+/// Where large bodies wait while they are on their way from or to a client (`docs/internals/http.md`): one file without
+/// a name, in blocks. It is open only while something is in it, and is read and written on a thread that serves no
+/// connection.
 final class Spool: Sendable {
     /// The spool is full, or its disk is full, slow or failing.
     struct Unavailable: Error {}

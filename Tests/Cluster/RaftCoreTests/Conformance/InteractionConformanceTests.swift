@@ -9,7 +9,7 @@ struct InteractionConformanceTests {
 
     /// Files that contradict the architecture, with the sentence they contradict.
     static let excluded = [
-        "forget_leader_read_only_lease_based.txt": "architecture.md, section 4: \"No lease reads.\""
+        "forget_leader_read_only_lease_based.txt": "docs/internals/raft.md: there are no lease reads"
     ]
 
     static var included: [String] { DataDrivenFile.names(in: Self.folder).filter { Self.excluded[$0] == nil } }

@@ -2,7 +2,7 @@ import BPMNParsing
 import JSON
 import JobSchema
 
-/// `each`: over a list, or page by page over the rows of a file or the files of a folder (decision 166).
+/// `each`: over a list, or page by page over the rows of a file or the files of a folder (`docs/internals/runners.md`).
 extension Compiler {
     mutating func loop(_ step: Step) -> Block {
         guard let node = step["each"] else { return Block() }

@@ -6,7 +6,7 @@ package struct TenantQuota: Hashable, Sendable {
     package var requestsPerSecond: Int64?
     /// In the whole cluster.
     package var runningInstances: Int64?
-    /// In the whole cluster; decision 112 says what counts.
+    /// In the whole cluster; `docs/internals/security.md` says what counts.
     package var storedBytes: Int64?
 
     package init(requestsPerSecond: Int64? = nil, runningInstances: Int64? = nil, storedBytes: Int64? = nil) {

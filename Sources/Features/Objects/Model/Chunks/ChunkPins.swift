@@ -1,6 +1,7 @@
 package import StateMachine
 
-/// Which chunks a node must keep although no blob names them yet (decision 172). No clock has a part in it.
+/// Which chunks a node must keep although no blob names them yet (`docs/internals/objects.md`). No clock has a part in
+/// it.
 ///
 /// A sweep goes: `beginSweep`, read which uploads are open, `release`, read the blobs, and delete each chunk that none
 /// names and that is not `protected`. Both reads must show all that was committed before them. So an upload that has

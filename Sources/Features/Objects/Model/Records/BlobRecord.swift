@@ -2,7 +2,8 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// The chunks of a large object, under the object's key. A chunk that no blob names is garbage (decision 172).
+/// The chunks of a large object, under the object's key. A chunk that no blob names is garbage
+/// (`docs/internals/objects.md`).
 package struct BlobRecord: Hashable, Sendable {
     package var key = Key(0)
     /// For how many milliseconds it outlives its object, so that downloads and backups under way can end.

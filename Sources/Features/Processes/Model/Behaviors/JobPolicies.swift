@@ -2,7 +2,7 @@ import BPMNModel
 import Identifiers
 import Records
 
-/// What a job's policy makes of its attempts (decision 151). Jobs without one do not come here.
+/// What a job's policy makes of its attempts (`docs/internals/runners.md`). Jobs without one do not come here.
 extension Execution {
     /// The policy of a job. For a process without any, it is not looked for.
     func policy(of job: JobRecord, in record: ProcessInstanceRecord) throws -> JobPolicy? {
@@ -49,7 +49,7 @@ extension Execution {
     }
 
     /// Makes a failed attempt of an activation that has run out, if the job's policy limits its attempts' time. The
-    /// same for a built-in job from its fifth activation on: it may be what ends its runners (decision 167).
+    /// same for a built-in job from its fifth activation on: it may be what ends its runners.
     ///
     /// - Returns: whether it did.
     func failsByTimeout(_ job: JobRecord) throws -> Bool {

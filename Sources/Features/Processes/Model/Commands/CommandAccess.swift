@@ -1,7 +1,7 @@
 import Records
 
 // What each of the engine's commands needs of somebody who has logged in, in one place so that it can be reviewed.
-// docs/security.md has the same as a table.
+// docs/reference/permissions.md has the same as a table.
 
 // MARK: Deployments and starts
 

@@ -1,6 +1,7 @@
 package import Records
 
-/// Something that holds for all processes. Group 0 decides it, and every group of instances keeps a copy (decision 83).
+/// Something that holds for all processes. Group 0 decides it, and every group of instances keeps a copy
+/// (`docs/internals/engine.md`).
 package enum ClusterSetting: Hashable, Sendable {
     case variable(ClusterVariableRecord)
     case listener(GlobalListenerRecord)

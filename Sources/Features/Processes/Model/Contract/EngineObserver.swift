@@ -1,5 +1,5 @@
-/// Hears, within the engine's transaction, what other modules have to follow (decision 140). It is called in the middle
-/// of the engine's steps: it may emit events of its own, but must not have the engine do anything.
+/// Hears, within the engine's transaction, what other modules have to follow (`docs/internals/schedules.md`). It is
+/// called in the middle of the engine's steps: it may emit events of its own, but must not have the engine do anything.
 package protocol EngineObserver: Sendable {
     /// An instance that has tags, and that no other has called, has ended.
     func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws

@@ -35,7 +35,7 @@ package struct EngineLimits: Hashable, Sendable {
     package var loopInstances: Int32 = 1_000_000
     /// Bytes of the items of a loop, and of its results. An entry of the log has 4 MiB.
     package var loopBytes = 3 << 20
-    /// Open jobs with which a parallel loop is far enough ahead of its workers (decision 105).
+    /// Open jobs with which a parallel loop is far enough ahead of its workers.
     package var loopLead: Int32 = 2_000
     /// Rows of a loop that one step takes away.
     package var loopRowsPerStep = 1_000
@@ -47,7 +47,7 @@ package struct EngineLimits: Hashable, Sendable {
     package var conditionsPerStep = 250
     /// Subscriptions that one message reaches at most.
     package var subscriptionsPerMessage = 1_000
-    /// Messages of one name and correlation key that are held for one process (decision 198).
+    /// Messages of one name and correlation key that are held for one process.
     package var heldMessages = 1_000
     /// Rows that one step of a move of slots looks at, and their bytes.
     package var slotRowsPerStep = 1_000

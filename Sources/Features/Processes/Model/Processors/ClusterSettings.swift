@@ -1,7 +1,7 @@
 import Identifiers
 import Records
 
-/// Cluster variables, global task listeners and the engine's options (decision 83).
+/// Cluster variables, global task listeners and the engine's options (`docs/internals/engine.md`).
 extension Execution {
     /// - Returns: nil, because the answer comes when all groups of instances have the change.
     func changeSetting(_ command: Command.ChangeSetting, request: RequestID) throws -> Answer? {

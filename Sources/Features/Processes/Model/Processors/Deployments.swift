@@ -272,7 +272,7 @@ extension Execution {
         if try state.isAwaited(record) { try answerUnlessOnItsWay(record) }
     }
 
-    /// Stops waiting for a group that has no leader. Its transfers stay in the outbox (decision 190).
+    /// Stops waiting for a group that has no leader. Its transfers stay in the outbox (`docs/internals/groups.md`).
     func passOver(_ target: GroupID, through sequence: Int64) throws {
         guard group == EngineGroups.cluster else { return }
         let awaited = try state.outbox(targetGroup: target, limit: .max)

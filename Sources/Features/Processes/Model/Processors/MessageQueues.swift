@@ -2,7 +2,7 @@ import Identifiers
 import Records
 
 /// One message of a name and correlation key is on its way to a process at a time, so that one which comes back is not
-/// overtaken (decision 198). The order is: the head of the queue, kept messages, held ones.
+/// overtaken. The order is: the head of the queue, kept messages, held ones.
 extension Execution {
     // MARK: Joining a queue
 

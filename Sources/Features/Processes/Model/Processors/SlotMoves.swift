@@ -1,9 +1,9 @@
 import Identifiers
 import Records
 
-/// How a group gives slots to another (`docs/internals/groups.md`, decision 182). It goes on serving them while it
-/// copies their rows, and sends every change of what it has copied right behind. So nothing is left when the copying
-/// ends, and the slots change hands with one small transfer.
+/// How a group gives slots to another (`docs/internals/groups.md`). It goes on serving them while it copies their rows,
+/// and sends every change of what it has copied right behind. So nothing is left when the copying ends, and the slots
+/// change hands with one small transfer.
 extension Execution {
     private static var pageSize: Int { 32 }
 

@@ -1,7 +1,7 @@
 import Identifiers
 import Records
 
-/// Which slots a group serves, and how it reaches the others (`docs/internals/groups.md`, decision 181).
+/// Which slots a group serves, and how it reaches the others (`docs/internals/groups.md`).
 extension Execution {
     /// Nil where there is one group of instances, which serves everything.
     func slotTable() throws -> SlotTable? { try slotCache.contents(of: state).table?.slots }

@@ -2,7 +2,7 @@ import Identifiers
 import Records
 
 /// The observer of messages is in the first group of instances, while messages are published in the groups of their
-/// slots. These pass on the few that it wants to hear of (decision 180).
+/// slots. These pass on the few that it wants to hear of (`docs/internals/groups.md`).
 extension Engine {
     /// Has the observer hear of messages with this name, whichever group they are published in.
     package static func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws {

@@ -10,7 +10,7 @@ package struct BatchPlanRecord: Hashable, Sendable {
     package var suspension = SuspensionOptions()
 }
 
-/// What a suspension does beyond stopping its instance (decision 82).
+/// What a suspension does beyond stopping its instance (`docs/internals/engine.md`).
 package struct SuspensionOptions: Hashable, Sendable {
     /// Whether the instances that it has called are suspended too, and resumed with it.
     package var includesCalled: Bool

@@ -2,8 +2,8 @@ package import Records
 
 /// A message on its way to somebody in another group, who may not be there any more when it arrives.
 ///
-/// The rows of one name, correlation key and process are a queue (decision 198). Its *head* is the message that is on
-/// its way; all others are held. A head without a message is a *turn*: a step is due that gives out the next one.
+/// The rows of one name, correlation key and process are a queue. Its *head* is the message that is on its way; all
+/// others are held. A head without a message is a *turn*: a step is due that gives out the next one.
 package struct MessageDeliveryRecord: Hashable, Sendable {
     package var key = Key(0)
     /// Of the message, which may be gone by now; 0 for a turn or a copy.

@@ -2,7 +2,7 @@ package import Identifiers
 import Records
 
 /// Gives every slot one group again after a recovery has lost transfers, among which a hand-over may have been
-/// (decision 195). The highest epoch that any group knows is right.
+/// (`docs/internals/backups.md`). The highest epoch that any group knows is right.
 package struct SlotRepair {
     private var newest: SlotTable?
     /// The slots that some group is still giving away.

@@ -14,7 +14,7 @@ package struct SaveSchedule: ScheduleCommand {
     private var secret: [UInt8]
 
     /// - Parameters:
-    ///   - definition: a JSON object, as docs/schedules.md describes it.
+    ///   - definition: a JSON object, as docs/guides/schedules.md describes it.
     ///   - secret: the key of a webhook, encrypted; empty keeps the one that it has.
     package init(_ target: ScheduleAddress, definition: [UInt8], secret: [UInt8] = []) {
         self.secret = secret
@@ -161,7 +161,7 @@ package struct ChangeCalendar: ScheduleCommand {
     private var isRemoval: Bool
     private var definition: [UInt8]
 
-    /// - Parameter definition: a JSON object, as docs/schedules.md describes it; nil removes the calendar.
+    /// - Parameter definition: a JSON object, as docs/guides/schedules.md describes it; nil removes the calendar.
     package init(_ target: ScheduleAddress, definition: [UInt8]?) {
         self.target = target
         self.isRemoval = definition == nil

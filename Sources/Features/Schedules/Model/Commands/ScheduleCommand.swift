@@ -36,7 +36,7 @@ extension ScheduleCommand {
         LiveSchedule(try transaction.state.existingSchedule(target.name, tenantID: tenantID), in: transaction)
     }
 
-    /// Rights on a schedule are rights on its process (decision 142).
+    /// Rights on a schedule are rights on its process.
     func require(_ permissions: Permission..., of access: Access, in state: any GroupState) throws {
         try access.require(tenant: tenantID)
         let processID = try state.existingSchedule(target.name, tenantID: tenantID).processID

@@ -40,8 +40,8 @@ package struct WebhookSecret: AnswerKind, FieldCoded {
     }
 }
 
-/// A request to a schedule's webhook, signed as Standard Webhooks are. It comes from a stranger: the node that takes
-/// it calls `verify`, as only nodes can decrypt the secret (decision 168).
+/// A request to a schedule's webhook, signed as Standard Webhooks are. It comes from a stranger: the node that takes it
+/// calls `verify`, as only nodes can decrypt the secret (`docs/internals/schedules.md`).
 package struct DeliverWebhook: ScheduleCommand {
     package static let number: UInt16 = 188
     package static let name = "DELIVER_WEBHOOK"

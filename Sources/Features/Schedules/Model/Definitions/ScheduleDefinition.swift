@@ -2,7 +2,8 @@ import JSON
 import Records
 import StateMachine
 
-/// What a user says of a schedule (docs/schedules.md). It is kept as the JSON that was written, and read from there.
+/// What a user says of a schedule (docs/guides/schedules.md). It is kept as the JSON that was written, and read from
+/// there.
 struct ScheduleDefinition {
     /// Whether a run that waits at an incident counts for the overlap policy.
     enum FailurePolicy: String, CaseIterable {
