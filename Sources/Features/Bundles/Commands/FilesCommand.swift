@@ -10,6 +10,10 @@ struct FilesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "files",
         abstract: "See how jobs would read a file.",
+        discussion: """
+            Example:
+              thalweg files inspect prices.csv
+            """,
         subcommands: [FilesInspectCommand.self]
     )
 }
