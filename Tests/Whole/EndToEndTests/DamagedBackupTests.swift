@@ -1,6 +1,7 @@
 import BackupCore
 import Foundation
 import Identifiers
+import InstalledFeatures
 import JSON
 import ProcessKit
 import StateMachine
@@ -149,9 +150,10 @@ import Testing
             try await server.expectRefusal(["restore", "--from", new, "--data", server.data], "to agree")
 
             let gaps = try await onOwnThread {
-                let target = try RestoreTarget(path: server.data)
+                let target = try RestoreTarget(path: server.data, .installed)
                 let salvage = try BackupFolder(path: new)
-                let restored = try RollForward(salvage, until: nil, for: .salvage, into: server.data) { _ in }
+                let restored = try RollForward(salvage, until: nil, for: .salvage, into: server.data, with: .installed)
+                { _ in }
                 var report = restored.report
                 try target.finish(restored.groups, as: nil, noting: &report)
                 return restored.gaps
