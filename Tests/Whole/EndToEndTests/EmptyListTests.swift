@@ -21,4 +21,26 @@ import Testing
             #expect(try await objects(#"{"$in":[]}"#) == 0)
         }
     }
+
+    @Test func `an empty list never widens a batch operation`() async throws {
+        try await TestServer.with { server in
+            try await server.start()
+            try await server.deploy(Locations.example("one-task"))
+            let key = try await server.create("one-task")
+            func cancelled(by filter: String) async throws -> Int64? {
+                let batch = try await server.call(.post("/v2/process-instances/cancellation", #"{"filter":\#(filter)}"#))
+                let path = "/v2/batch-operations/\(batch.text("batchOperationKey"))"
+                return try await eventually("the end of the batch") {
+                    let shown = try await server.call(.get(path))
+                    return shown.text("state") == "COMPLETED" ? shown["operationsTotalCount"].int64Value : nil
+                }
+            }
+
+            #expect(try await cancelled(by: #"{"$or":[]}"#) == 0)
+            #expect(try await cancelled(by: #"{"processDefinitionId":"one-task","$or":[]}"#) == 0)
+            #expect(try await cancelled(by: #"{"processInstanceKey":{"$in":[],"$neq":"7"}}"#) == 0)
+            #expect(try await server.instanceState(key) == "ACTIVE")
+            #expect(try await cancelled(by: #"{"processDefinitionId":"one-task"}"#) == 1)
+        }
+    }
 }

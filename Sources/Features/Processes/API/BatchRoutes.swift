@@ -271,7 +271,8 @@ enum BatchRoutes {
             throw .invalid("Expected an object for 'filter', but got none; an empty one stands for all instances")
         }
         let search = Array("{\"filter\":".utf8) + filter + [UInt8(ascii: "}")]
-        return try SearchTranslator.request(search, schema: SearchSchema.of(view), within: .all(conditions))
+        // A list that a script has computed may be empty. Ignoring it would cancel or delete everything.
+        return try SearchTranslator.request(search, schema: .of(view), within: .all(conditions), ignoresEmptyLists: false)
     }
 
     private static func incidents(of instances: SearchFilter) -> SearchRequest {

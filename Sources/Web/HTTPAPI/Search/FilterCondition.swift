@@ -14,6 +14,7 @@ struct FilterCondition {
     let name: String
     let type: ViewFieldType
     let isNullable: Bool
+    var ignoresEmptyLists = true
 
     /// The comparisons that must all hold, each with its values; none for an object without operators.
     func comparisons(_ value: JSONValue) throws(Problem) -> [(operator: ComparisonOperator, values: [ViewValue])] {
@@ -21,7 +22,7 @@ struct FilterCondition {
         guard case .object(let object) = value else { return [(.equal, [try self.value(value)])] }
         let allowed = self.allowedOperators
         var comparisons: [(operator: ComparisonOperator, values: [ViewValue])] = []
-        for member in object.operators {
+        for member in self.ignoresEmptyLists ? object.operators : object.members {
             guard let known = Self.operatorNames.first(where: { $0.name == member.key }), allowed.contains(known.name)
             else {
                 throw .invalid(

@@ -13,19 +13,24 @@ package struct SearchTranslator {
 
     private let schema: SearchSchema
     private var conditionCount = 0
+    private var ignoresEmptyLists = true
 
     private init(_ schema: SearchSchema) { self.schema = schema }
 
     /// - Parameters:
     ///   - body: empty, or a JSON object.
     ///   - within: what holds for all items, whatever the filter says.
+    ///   - ignoresEmptyLists: whether an empty `$or`, or an empty `$in` beside another operator, counts as left out.
+    ///     Otherwise it matches nothing.
     package static func request(
         _ body: [UInt8],
         schema: SearchSchema,
-        within: SearchFilter? = nil
+        within: SearchFilter? = nil,
+        ignoresEmptyLists: Bool = true
     ) throws(Problem) -> SearchRequest {
         var request = SearchRequest(view: schema.view)
         var translator = SearchTranslator(schema)
+        translator.ignoresEmptyLists = ignoresEmptyLists
         var filter: [SearchFilter] = []
         if let within { filter.append(within) }
         if !body.isEmpty {
@@ -100,7 +105,8 @@ extension SearchTranslator {
         var related: [(view: View, conditions: [SearchFilter])] = []
         for member in object.members {
             if member.key == "$or" {
-                if member.value != .array([]) { conditions.append(try self.alternatives(member.value, path + "$or")) }
+                if self.ignoresEmptyLists, member.value == .array([]) { continue }
+                conditions.append(try self.alternatives(member.value, path + "$or"))
                 continue
             }
             guard let rule = self.schema.filters.first(where: { $0.name == member.key })?.rule else { continue }
@@ -140,6 +146,10 @@ extension SearchTranslator {
         return .any(alternatives)
     }
 
+    private func condition(_ name: String, _ type: ViewFieldType, isNullable: Bool) -> FilterCondition {
+        FilterCondition(name: name, type: type, isNullable: isNullable, ignoresEmptyLists: self.ignoresEmptyLists)
+    }
+
     private mutating func count() throws(Problem) {
         self.conditionCount += 1
         guard self.conditionCount <= Self.conditionLimit else {
@@ -160,7 +170,7 @@ extension SearchTranslator {
             description.type = .enumeration(words)
             return try self.compare(value, description, field, name)
         case .absent(let type):
-            return try self.onAbsent(value, FilterCondition(name: name, type: type, isNullable: true))
+            return try self.onAbsent(value, self.condition(name, type, isNullable: true))
         case .constant(let word, let words):
             return try self.onConstant(word, value, name: name, words: words)
         case .variables(let view):
@@ -181,7 +191,7 @@ extension SearchTranslator {
         _ field: Int,
         _ name: String
     ) throws(Problem) -> [SearchFilter] {
-        let condition = FilterCondition(name: name, type: description.type, isNullable: description.isNullable)
+        let condition = self.condition(name, description.type, isNullable: description.isNullable)
         var filters: [SearchFilter] = []
         for comparison in try condition.comparisons(value) {
             try self.count()
@@ -212,7 +222,7 @@ extension SearchTranslator {
         words: [String]
     ) throws(Problem) -> [SearchFilter] {
         try self.count()
-        let condition = FilterCondition(name: name, type: .enumeration(words), isNullable: false)
+        let condition = self.condition(name, .enumeration(words), isNullable: false)
         for comparison in try condition.comparisons(value) {
             let holds: Bool
             switch comparison.operator {
@@ -279,7 +289,7 @@ extension SearchTranslator {
         _ field: Int,
         _ name: String
     ) throws(Problem) -> [SearchFilter] {
-        let condition = FilterCondition(name: name, type: .string, isNullable: false)
+        let condition = self.condition(name, .string, isNullable: false)
         var filters: [SearchFilter] = []
         for comparison in try condition.comparisons(value) {
             try self.count()
