@@ -69,10 +69,7 @@ enum Escaping {
             case .singleQuotes: reference = "'\"\(reference)\"'"
             case .dollarQuotes: reference = "'\"\(reference)\"$'"
             case .doubleQuotes, .document, .comment: if isEscaped { text += "\\" }
-            case .arithmetic:
-                // Bash evaluates the text of a variable here.
-                let isNumber = "matches(\(value.source), \"^ *[-+]?[0-9][0-9a-fA-FxX.]* *$\")"
-                value = value.asserting(isNumber, "a value in shell arithmetic must be a number")
+            case .arithmetic: break
             case .literalDocument(let end):
                 // Nothing is expanded here, and only its last line ends the document.
                 let lines = #""\n" + "# + value.replacing("\t", with: "").source + #" + "\n""#
@@ -80,10 +77,27 @@ enum Escaping {
                 script += [Formula(text: text), value.asserting("not(\(hasEnd))", "a value contains the line \(end)")]
                 continue
             }
+            if context == .arithmetic || Self.isComparedAsNumber(index, in: template) {
+                // Bash evaluates the text of a variable here.
+                let isNumber = "matches(\(value.source), \"^ *[-+]?[0-9][0-9a-fA-FxX.]* *$\")"
+                value = value.asserting(isNumber, "a value in shell arithmetic must be a number")
+            }
             assignments += [Formula(text: "\(name)='"), value.replacing("'", with: "'\"'\"'"), Formula(text: "'; ")]
             script.append(Formula(text: text + reference))
         }
         return assignments + script + [Formula(text: template.texts.last ?? "")]
+    }
+
+    /// Whether a value is an operand of `-eq` or its like inside `[[ ]]`.
+    private static func isComparedAsNumber(_ index: Int, in template: Template) -> Bool {
+        let before = template.texts[...index].joined()
+        guard let start = before.ranges(of: "[[").last?.upperBound, !before[start...].contains("]]") else { return false }
+        let isSeparator = { (character: Character) in character.isWhitespace || "'\"".contains(character) }
+        let neighbours = [
+            template.texts[index].split(whereSeparator: isSeparator).last,
+            template.texts[index + 1].split(whereSeparator: isSeparator).first,
+        ]
+        return neighbours.contains { ["-eq", "-ne", "-lt", "-le", "-gt", "-ge"].contains($0 ?? "") }
     }
 }
 
