@@ -119,8 +119,9 @@ struct HTTPJob {
     private func save(_ response: HTTPClientResponse, from url: URL, in draft: FileDraft) async throws {
         // Servers often label an archive with its compression, and its name says that it is wanted that way.
         let staysCompressed = [".gz", ".tgz", ".br", ".zst"].contains { draft.target.path.lowercased().hasSuffix($0) }
-        let coding = staysCompressed ? nil : response.contentCoding
-        let isCompressed = coding.map(Inflater.codings.contains) ?? false
+        // A coding that cannot be decoded is saved as it came.
+        let isCompressed = !staysCompressed && response.contentCoding.map(Inflater.codings.contains) ?? false
+        let coding = isCompressed ? response.contentCoding : nil
         let limit = try with.requiredInteger("maxMegabytes")
         var (waiting, size) = ([UInt8](), 0)
         try await WebClient.read(response, from: url, coding: coding) { piece in
