@@ -217,7 +217,19 @@ struct ServeCommand: AsyncParsableCommand {
         Self.raiseFileLimit()
         var logger = Logger(label: "thalweg") { [logFormat] in LineLogHandler(label: $0, format: logFormat) }
         logger.logLevel = level
-        // Before signals are caught: an import can be ended at any point.
+        var configuration = nodeConfiguration(retention, ahead, budget, logger)
+        configuration.backups = try backups.settings(data: data)
+        configuration.options = featureOptions
+        configuration.hasTenants = access.login.multiTenancy
+        configuration.groupThreads = groupThreads
+        guard (1...100_000).contains(moveRate) else {
+            throw ValidationError("--move-rate must be between 1 and 100000.")
+        }
+        configuration.moveBytesPerSecond = moveRate << 20
+        configuration.recentLog = LineLogHandler.recent
+        try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
+        // After the options are checked, since an import cannot be undone; before signals are caught, since it can be
+        // ended at any point.
         try LegacyFolder.importIfNeeded(data, schema: Installation.installed.schema, retention: retention) { [logger] in
             logger.notice("\($0)")
         }
@@ -234,17 +246,6 @@ struct ServeCommand: AsyncParsableCommand {
             throw listenFailure(obstacle)
         }
         if stopAtEndOfInput { ServeCommand.watchInput() }
-        var configuration = nodeConfiguration(retention, ahead, budget, logger)
-        configuration.backups = try backups.settings(data: data)
-        configuration.options = featureOptions
-        configuration.hasTenants = access.login.multiTenancy
-        configuration.groupThreads = groupThreads
-        guard (1...100_000).contains(moveRate) else {
-            throw ValidationError("--move-rate must be between 1 and 100000.")
-        }
-        configuration.moveBytesPerSecond = moveRate << 20
-        configuration.recentLog = LineLogHandler.recent
-        try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         try await serve(configuration, until: stop, logger: logger)
     }
 
