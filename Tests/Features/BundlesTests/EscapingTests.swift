@@ -64,7 +64,8 @@ import Testing
 
     @Test(arguments: [
         ("shell: [bash, -c, 'echo $((${{ v }}))']", "a[1]"), ("http: http://shop/a/${{ v }}/b", ".."),
-        ("shell: [bash, -c, '[[ ${{ v }} -gt 1 ]]']", "a[1]"), (#"shell: [bash, -c, '[[ 1 -eq "${{ v }}" ]]']"#, "a[1]"),
+        ("shell: [bash, -c, '[[ ${{ v }} -gt 1 ]]']", "a[1]"),
+        (#"shell: [bash, -c, '[[ 1 -eq "${{ v }}" ]]']"#, "a[1]"),
         (#"shell: [sh, -c, "cat <<'END'\n${{ v }}\nEND"]"#, "a\nEND\nb"),
     ])
     func `a value that cannot be escaped stops the run`(step: String, value: String) throws {

@@ -28,7 +28,9 @@ import Testing
             try await server.deploy(Locations.example("one-task"))
             let key = try await server.create("one-task")
             func cancelled(by filter: String) async throws -> Int64? {
-                let batch = try await server.call(.post("/v2/process-instances/cancellation", #"{"filter":\#(filter)}"#))
+                let batch = try await server.call(
+                    .post("/v2/process-instances/cancellation", #"{"filter":\#(filter)}"#)
+                )
                 let path = "/v2/batch-operations/\(batch.text("batchOperationKey"))"
                 return try await eventually("the end of the batch") {
                     let shown = try await server.call(.get(path))

@@ -125,7 +125,7 @@ import Testing
             try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/ca"], "give --new-ca a new folder")
             recover += ["\(cluster.folder)/new-ca"]
             let plan = try await cluster[2].client(recover)
-            #expect(plan.ending == .exited(2) && plan.output.contains("No answer from node 1."), "\(plan)")
+            #expect(plan.ending == .exited(2) && plan.output.contains("No response from node 1."), "\(plan)")
             let report = try await cluster[2].report(recover + ["--confirm", id])
             try await cluster[4].start()
 

@@ -272,7 +272,12 @@ enum BatchRoutes {
         }
         let search = Array("{\"filter\":".utf8) + filter + [UInt8(ascii: "}")]
         // A list that a script has computed may be empty. Ignoring it would cancel or delete everything.
-        return try SearchTranslator.request(search, schema: .of(view), within: .all(conditions), ignoresEmptyLists: false)
+        return try SearchTranslator.request(
+            search,
+            schema: .of(view),
+            within: .all(conditions),
+            ignoresEmptyLists: false
+        )
     }
 
     private static func incidents(of instances: SearchFilter) -> SearchRequest {

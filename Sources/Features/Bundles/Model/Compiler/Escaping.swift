@@ -91,7 +91,9 @@ enum Escaping {
     /// Whether a value is an operand of `-eq` or its like inside `[[ ]]`.
     private static func isComparedAsNumber(_ index: Int, in template: Template) -> Bool {
         let before = template.texts[...index].joined()
-        guard let start = before.ranges(of: "[[").last?.upperBound, !before[start...].contains("]]") else { return false }
+        guard let start = before.ranges(of: "[[").last?.upperBound, !before[start...].contains("]]") else {
+            return false
+        }
         let isSeparator = { (character: Character) in character.isWhitespace || "'\"".contains(character) }
         let neighbours = [
             template.texts[index].split(whereSeparator: isSeparator).last,
