@@ -211,6 +211,7 @@ import Testing
             #expect(try await bench.run("http", with("empty"))["body"] == .null)
             #expect(try await bench.failure("http", with("cut")).code == "NETWORK")
             #expect(try await bench.failure("http", with("br")).code == "NOT_SUPPORTED")
+            #expect(try await bench.run("http", with("br", #","saveTo":"raw""#))["bytes"].int64Value ?? 0 > 0)
 
             let large = "gzip&count=1000000"
             #expect(try await bench.failure("http", with(large)).code == "TOO_LARGE")
