@@ -11,12 +11,16 @@ public struct FieldShape {
 }
 
 extension FieldCoded {
-    public static var shape: [FieldShape]? {
-        var collector = ShapeCollector()
-        var sample = Self.blank
-        sample.fields(&collector)
-        return collector.fields
-    }
+    public static var shape: [FieldShape]? { collectShape(of: Self.self) }
+}
+
+/// Neither generic nor inlined: Swift 6.3 crashes in release builds when it specialises this for other modules.
+@inline(never)
+private func collectShape(of type: any FieldCoded.Type) -> [FieldShape] {
+    var collector = ShapeCollector()
+    var sample = type.blank
+    sample.fields(&collector)
+    return collector.fields
 }
 
 /// Finds the newest field of some forms, at any depth.
