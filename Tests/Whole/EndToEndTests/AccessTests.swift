@@ -93,15 +93,16 @@ import Testing
     }
 
     @Test(arguments: [
-        ["--tls-cert", "a"], ["--tls-client-ca", "a"], ["--tls-cert", "/dev/null", "--tls-key", "/dev/null"],
-        ["--allow-host", "example.com:8080"], ["--max-connections", "1"], ["--max-connections", "1000000"],
-        ["--address-rate-limit", "0"],
+        (["--tls-cert", "a"], "requires both"), (["--tls-client-ca", "a"], "requires both"),
+        (["--tls-cert", "/dev/null", "--tls-key", "/dev/null"], "readable PEM certificates"),
+        (["--allow-host", "example.com:8080"], "a name like"), (["--max-connections", "1"], "at least 4"),
+        (["--max-connections", "1000000"], "at most"), (["--address-rate-limit", "0"], "at least 1"),
     ])
-    func `a server with wrong options for access does not start`(options: [String]) async throws {
+    func `a server with wrong options for access does not start`(options: [String], reason: String) async throws {
         try await TestServer.with { server in
             let refused = try await run(server.command(options))
 
-            #expect(refused.ending == .exited(2) && refused.errors.contains("Expected"), "\(refused)")
+            #expect(refused.ending == .exited(2) && refused.errors.contains(reason), "\(refused)")
             #expect(!FileManager.default.fileExists(atPath: server.data))
         }
     }

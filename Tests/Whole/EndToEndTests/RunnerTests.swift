@@ -93,7 +93,7 @@ import Testing
 
             #expect(result.text("output") == "alone", "\(result)")
             _ = try await eventually("the old attempt's last word", within: .seconds(60)) {
-                Files.text("\(folder)/runner.log")?.contains(/given up after .*: its lease/) == true
+                Files.text("\(folder)/runner.log")?.contains(/released after .*: its lease/) == true
                     ? 1 : nil
             }
             #expect(try await user.client("logs", instance).contains("-- The attempt was stopped: its lease"))

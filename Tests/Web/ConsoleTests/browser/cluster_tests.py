@@ -67,7 +67,7 @@ class ClusterTests(BrowserTest):
 
         page.get_by_role("button", name="Make leader").first.click()
         answer(page, "Make leader")
-        self.expect_told(page, "leads.")
+        self.expect_told(page, "is the leader.")
         self.go(page, "drills")
         press(page, "Rehearse it")
         answer(page, "Rehearse it")

@@ -111,7 +111,7 @@ class DiagramTests(BrowserTest):
 
         page.locator("[data-element=Task_ShipGoods]").click()
         press(page, "Activate it")
-        expect(page.locator(".forecast")).to_have_text("Begins: Ship goods")
+        expect(page.locator(".forecast")).to_have_text("Activates: Ship goods")
         answer(page, "Do it")
         expect(active).to_have_count(2)
         page.locator("[data-element=Task_CheckStock]").click()
