@@ -62,8 +62,7 @@ final class FileScan: Sendable {
     var progress: Progress { known.withLock { $0 } }
 
     func start() {
-        let thread = Thread { [self] in
-            Thread.current.name = "scan"
+        startThread("scan") { [self] in
             while signal.rest(seconds: pace.secondsBetweenPasses) {
                 do { try pass() } catch is Stopped { break } catch {
                     logger.warning("cannot scan the files for damage; retrying", metadata: ["error": "\(error)"])
@@ -71,7 +70,6 @@ final class FileScan: Sendable {
             }
             finished.signal()
         }
-        thread.start()
     }
 
     func stop() {

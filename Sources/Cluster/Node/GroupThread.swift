@@ -41,12 +41,7 @@ final class GroupThread: GroupWaker {
 
     /// Starts a thread with the stack that executing commands needs.
     static func start(_ name: String, _ body: @escaping @Sendable () -> Void) {
-        let thread = Thread {
-            Thread.current.name = name
-            body()
-        }
-        thread.stackSize = 8 << 20
-        thread.start()
+        startThread(name, stackSize: 8 << 20, body)
     }
 
     func add(_ loop: GroupLoop, log: any DurableLog, send: @escaping @Sendable ([RaftMessage]) -> Void) {

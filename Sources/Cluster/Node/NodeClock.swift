@@ -68,12 +68,17 @@ private final class ClockMovement: Sendable {
 }
 
 /// Runs a closure on a thread of its own, which tools of the operating system show under this name of at most 15 bytes.
-package func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
+package func startThread(_ name: String, stackSize: Int? = nil, _ body: @escaping @Sendable () -> Void) {
+    let isStarted = DispatchSemaphore(value: 0)
     let thread = Thread {
+        // Foundation ignores a name that is set before `start()` has stored the thread's handle.
+        isStarted.wait()
         Thread.current.name = name
         body()
     }
+    if let stackSize { thread.stackSize = stackSize }
     thread.start()
+    isStarted.signal()
 }
 
 /// Runs blocking work on a new thread. A disk that hangs must not take a thread from a shared pool.

@@ -105,12 +105,15 @@ final class EventLoop: @unchecked Sendable {
             return inbox.isOpen && !inbox.isStarted
         }
         guard isFirst else { return }
+        let hasStarted = DispatchSemaphore(value: 0)
         let thread = Thread {
-            // As tools of the operating system show it; set from outside it would stay inside the process.
+            // The system sees a name only if the thread sets it itself, after `start()` has returned.
+            hasStarted.wait()
             Thread.current.name = "cluster"
             self.run()
         }
         thread.start()
+        hasStarted.signal()
     }
 
     var isStarted: Bool { self.inbox.withLock { $0.isStarted } }
