@@ -70,7 +70,8 @@ import Testing
 
     // MARK: Schedules
 
-    private static let (scheduleCount, period) = (1_000, 8)
+    /// The period must leave a busy machine time to end all runs: an instant is skipped while the last run goes on.
+    private static let (scheduleCount, period) = (1_000, 20)
 
     private static func runs(_ filter: String, _ user: Account) async throws -> [JSONValue] {
         let search = #"{"filter":{\#(filter)},"page":{"limit":10000}}"#

@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import JSON
 import ProcessKit
@@ -13,20 +14,13 @@ final class KillMoments: Sendable {
 
 extension FaultInjector {
     private static let scheduleCount = 1_000
-    /// Seconds between the instants of each schedule. They begin at midnight.
-    private static let period = 10.0
     private static let day = 86_400.0
 
     /// Kills a node around the second at which many schedules are due. Each must start one instance for it.
     func killAtFire(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         var client = self.patientClient()
         _ = client.settle(.deployment("scheduled.bpmn", LoadModels.scheduled)) { self.isAborted.value }
-        let definition = """
-            {"processDefinitionId":"\(LoadModels.scheduledProcess)","every":"PT\(Int(Self.period))S",
-            "timeZone":"UTC","misfire":"last","overlap":"skip"}
-            """
-        try self.sendForEachSchedule { .put($0, definition) }
-        let instant = ((Self.wallSeconds + 2) / Self.period).rounded(.up) * Self.period
+        let instant = try self.saveSchedules()
         self.last(instant - 1 - Self.wallSeconds)
         var targets = targets
         // Saving the schedules takes long enough for the lead to change on a busy machine.
@@ -64,6 +58,25 @@ extension FaultInjector {
             "start delay p50 \(Figures.milliseconds(median)), p99 \(Figures.milliseconds(worst)), none early",
             worst <= plan.limit && starts.delays.allSatisfy { $0 > -0.0005 }
         )
+    }
+
+    /// Gives all schedules one instant. If they kept firing, a slow machine would fall further behind each time.
+    ///
+    /// - Returns: the instant, which is still at least a second away.
+    private func saveSchedules() throws -> Double {
+        var lead = 5.0
+        while true {
+            let began = Self.wallSeconds
+            let instant = (began + lead).rounded(.up)
+            let times = [instant, instant + 1].map { Date(timeIntervalSince1970: $0).ISO8601Format() }
+            let definition = """
+                {"processDefinitionId":"\(LoadModels.scheduledProcess)","every":"PT1H","timeZone":"UTC",
+                "misfire":"last","overlap":"allow","startsAt":"\(times[0])","endsAt":"\(times[1])"}
+                """
+            try self.sendForEachSchedule { .put($0, definition) }
+            if Self.wallSeconds + 1 < instant || self.isAborted.value { return instant }
+            lead = 1.5 * (Self.wallSeconds - began) + 2
+        }
     }
 
     private static var wallSeconds: Double {
