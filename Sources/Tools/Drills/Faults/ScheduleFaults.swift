@@ -64,19 +64,25 @@ extension FaultInjector {
     ///
     /// - Returns: the instant, which is still at least a second away.
     private func saveSchedules() throws -> Double {
-        var lead = 5.0
+        // The first round only measures how long saving takes.
+        var took = try self.saveSchedules(at: (Self.wallSeconds + 3_600).rounded())
         while true {
-            let began = Self.wallSeconds
-            let instant = (began + lead).rounded(.up)
-            let times = [instant, instant + 1].map { Date(timeIntervalSince1970: $0).ISO8601Format() }
-            let definition = """
-                {"processDefinitionId":"\(LoadModels.scheduledProcess)","every":"PT1H","timeZone":"UTC",
-                "misfire":"last","overlap":"allow","startsAt":"\(times[0])","endsAt":"\(times[1])"}
-                """
-            try self.sendForEachSchedule { .put($0, definition) }
+            let instant = (Self.wallSeconds + 2 * took + 2).rounded(.up)
+            took = try self.saveSchedules(at: instant)
             if Self.wallSeconds + 1 < instant || self.isAborted.value { return instant }
-            lead = 1.5 * (Self.wallSeconds - began) + 2
         }
+    }
+
+    /// - Returns: the seconds that it took.
+    private func saveSchedules(at instant: Double) throws -> Double {
+        let began = Self.wallSeconds
+        let times = [instant, instant + 1].map { Date(timeIntervalSince1970: $0).ISO8601Format() }
+        let definition = """
+            {"processDefinitionId":"\(LoadModels.scheduledProcess)","every":"PT1H","timeZone":"UTC",
+            "misfire":"last","overlap":"allow","startsAt":"\(times[0])","endsAt":"\(times[1])"}
+            """
+        try self.sendForEachSchedule { .put($0, definition) }
+        return Self.wallSeconds - began
     }
 
     private static var wallSeconds: Double {
