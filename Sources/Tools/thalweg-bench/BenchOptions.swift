@@ -58,6 +58,18 @@ struct BenchOptions: ParsableArguments {
         )
     }
 
+    /// The same for the typical process, in which one command of twelve creates an instance.
+    func typicalLoad(seconds: Double) -> InstanceLoad.Settings {
+        var load = self.load(seconds: seconds, minimum: 2)
+        load.creators = max(1, self.clients / 8)
+        load.workers = self.clients - load.creators
+        // Enough to keep the workers busy, but so few that the first instances end during the warm-up.
+        load.activationSize = 16
+        load.openLimit = min(self.openLimit, self.scaled(load.workers * load.activationSize))
+        load.warmUpSeconds *= 1.5
+        return load
+    }
+
     /// The executable to measure: the given one, or the one that was built together with this.
     func serverPath() throws -> String {
         if let server = self.server { return server }

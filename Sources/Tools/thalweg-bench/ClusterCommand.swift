@@ -25,6 +25,8 @@ struct ClusterCommand: ParsableCommand {
     enum Part: String, CaseIterable, ExpressibleByArgument {
         /// Many clients, beside etcd.
         case throughput
+        /// The same with the typical process, TLS and tokens; then at half that rate.
+        case typical
         /// One client, beside etcd.
         case sequence
         /// The leader is killed, stopped, or hands over.
@@ -97,6 +99,7 @@ struct ClusterCommand: ParsableCommand {
         if parts.contains(.throughput) || parts.contains(.sequence) {
             try self.compare(parts, launcher.executable, folder, model, &report)
         }
+        if parts.contains(.typical) { try self.compareTypical(launcher.executable, folder, &report) }
         try self.disturb(parts, launcher.executable, folder, model, &report)
         if parts.contains(.delay) { try self.compareDelayed(launcher.executable, folder, model, &report) }
         if parts.contains(.batches) {
@@ -132,6 +135,15 @@ struct ClusterCommand: ParsableCommand {
             try ComparedSequence(seconds: seconds, rounds: self.turnCount)
                 .run(cluster, etcd, model.copy(named: "sequence"), &report)
         }
+    }
+
+    private func compareTypical(_ executable: String, _ folder: TemporaryFolder, _ report: inout Report) throws {
+        let cluster = try ThalwegCluster(executable, in: folder, at: GroupsSetup.places(3), isSecured: true)
+        defer { cluster.stop() }
+        let etcd = try self.etcd(beside: cluster, in: folder, "cluster.typical.etcd", &report)
+        defer { etcd?.stop() }
+        try TypicalMeasurement(load: self.options.typicalLoad(seconds: self.seconds), rounds: self.turnCount)
+            .run(cluster, etcd, &report)
     }
 
     /// Members beside the nodes; nil, and said under `id`, where it is not installed.

@@ -71,21 +71,23 @@ struct GroupsCommand: ParsableCommand {
     func run() throws {
         var omissions = 0
         try self.options.report { report, folder, launcher in
-            let setup = GroupsSetup(
-                launcher: launcher,
-                folder: folder,
-                model: try Model(path: self.options.model),
-                load: self.options.load(seconds: self.seconds, minimum: 2),
-                turns: self.options.quick ? 1 : self.turns
-            )
-            try self.measure(self.only.isEmpty ? Part.allCases : self.only, setup, &report)
+            try self.measure(&report, folder, launcher)
             omissions = report.omissions.count
         }
         // Who names a part wants its number.
         if omissions > 0, !self.only.isEmpty { throw ExitCode(3) }
     }
 
-    private func measure(_ parts: [Part], _ setup: GroupsSetup, _ report: inout Report) throws {
+    /// Adds what the options ask for to a report.
+    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+        let parts = self.only.isEmpty ? Part.allCases : self.only
+        let setup = GroupsSetup(
+            launcher: launcher,
+            folder: folder,
+            model: try Model(path: self.options.model),
+            load: self.options.load(seconds: self.seconds, minimum: 2),
+            turns: self.options.quick ? 1 : self.turns
+        )
         let scaling = ScalingMeasurement(setup: setup)
         if parts.contains(.latencyBound) { try scaling.latencyBound(delay: self.delay, &report) }
         if parts.contains(.nodeBound) { try scaling.nodeBound(percent: self.share, &report) }

@@ -23,26 +23,31 @@ struct LoginCommand: ParsableCommand {
     @Option(help: "Rounds of which the median is taken; 0 measures only idle connections.")
     var turns = 3
 
+    @Flag(help: "Only what TLS and a token cost: no idle connections and no unwelcome requests.")
+    var costOnly = false
+
     func validate() throws {
         guard (1...3_600).contains(self.seconds), (0...100).contains(self.turns) else {
             throw ValidationError("Expected 1 to 3,600 seconds and 0 to 100 turns")
         }
     }
 
-    func run() throws {
-        try self.options.report { report, folder, launcher in
-            guard SystemText.tool("h2load") != nil else {
-                return report.omit("login", "h2load is not installed (Debian: nghttp2-client)")
-            }
-            let measurement = LoginMeasurement(
-                launcher: launcher,
-                folder: folder,
-                modelPath: self.options.model,
-                clients: self.options.clients,
-                seconds: self.options.scaled(self.seconds)
-            )
-            let rounds = self.options.quick ? min(1, self.turns) : self.turns
-            try measurement.run(rounds: rounds, idleCount: self.options.scaled(10_000), &report)
+    func run() throws { try self.options.report(self.measure) }
+
+    /// Adds what the options ask for to a report.
+    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+        guard SystemText.tool("h2load") != nil else {
+            return report.omit("login", "h2load is not installed (Debian: nghttp2-client)")
         }
+        let measurement = LoginMeasurement(
+            launcher: launcher,
+            folder: folder,
+            modelPath: self.options.model,
+            clients: self.options.clients,
+            seconds: self.options.scaled(self.seconds),
+            costOnly: self.costOnly
+        )
+        let rounds = self.options.quick ? min(1, self.turns) : self.turns
+        try measurement.run(rounds: rounds, idleCount: self.options.scaled(10_000), &report)
     }
 }

@@ -11,6 +11,7 @@ struct SpeedCommand: ParsableCommand {
               thalweg-bench speed --json result.json
               thalweg-bench speed --quick
               thalweg-bench speed --only throughput --only latency --turns 5
+              thalweg-bench speed --only waiting --waiting 1000000
 
             Needs what 'cluster' needs. When a part fails, the others go on.
             """
@@ -20,6 +21,12 @@ struct SpeedCommand: ParsableCommand {
     enum Part: String, CaseIterable, ExpressibleByArgument {
         /// Many clients of three nodes beside etcd: rate, processor time and bytes.
         case throughput
+        /// The typical process with TLS and tokens, beside etcd.
+        case typical
+        /// With TLS and tokens, beside without.
+        case tls
+        /// Eight groups beside one, on full cores.
+        case groups
         /// One client of three nodes, beside etcd.
         case sequence
         /// Many clients beside etcd, over delayed links.
@@ -34,7 +41,7 @@ struct SpeedCommand: ParsableCommand {
         case reads
         /// The memory of an idle server.
         case idle
-        /// A million waiting instances.
+        /// Ten million waiting instances.
         case waiting
     }
 
@@ -52,7 +59,13 @@ struct SpeedCommand: ParsableCommand {
     @Option(help: "Rounds in which what is compared takes turns; three times as many in 'latency' and 'reads'.")
     var turns = 3
 
+    @Option(help: "Instances that wait in 'waiting'. Ten million take a quarter of an hour and up to 8 GB of disk.")
+    var waiting = 10_000_000
+
     func validate() throws {
+        guard (1...10_000_000).contains(self.waiting) else {
+            throw ValidationError("Expected 1 to 10,000,000 waiting instances, but got \(self.waiting)")
+        }
         guard self.seconds >= 2, self.seconds <= 1800, (1...100).contains(self.turns) else {
             throw ValidationError(
                 "Expected 2 to 1,800 seconds and 1 to 100 turns, but got \(self.seconds) and \(self.turns)"
@@ -118,6 +131,15 @@ struct SpeedCommand: ParsableCommand {
     ) throws {
         switch part {
         case .throughput: try self.cluster(.throughput).measure(&report, folder, launcher)
+        case .typical: try self.cluster(.typical).measure(&report, folder, launcher)
+        case .tls: try self.measureTLS(&report, folder, launcher)
+        case .groups:
+            var command = try GroupsCommand.parse([])
+            command.options = self.options
+            command.only = [.unlimited]
+            command.seconds = self.seconds
+            command.turns = self.turns
+            try command.measure(&report, folder, launcher)
         case .sequence: try self.cluster(.sequence).measure(&report, folder, launcher)
         case .delay: try self.cluster(.delay).measure(&report, folder, launcher)
         case .restore: try self.cluster(.restore).measure(&report, folder, launcher)
@@ -141,8 +163,28 @@ struct SpeedCommand: ParsableCommand {
             var command = try WaitingCommand.parse([])
             command.options = self.options
             command.seconds = 2 * self.seconds
+            command.waiting = self.waiting
             try command.measure(&report, folder, launcher)
         }
+    }
+
+    /// Creations on one server, where TLS and tokens weigh most, then the standard load on three nodes.
+    private func measureTLS(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+        var command = try LoginCommand.parse([])
+        command.options = self.options
+        command.costOnly = true
+        command.seconds = Int(self.seconds)
+        command.turns = self.turns
+        try command.measure(&report, folder, launcher)
+        let runs = PairedRuns(
+            id: "cluster.tls",
+            base: PairedRuns.Side(name: "plain", executable: launcher.executable),
+            other: PairedRuns.Side(name: "secured", executable: launcher.executable, isSecured: true),
+            model: try Model(path: self.options.model),
+            load: self.options.load(seconds: self.seconds, minimum: 2),
+            rounds: self.options.quick ? 1 : self.turns
+        )
+        try runs.run(folder, &report)
     }
 
     private func cluster(_ part: ClusterCommand.Part) throws -> ClusterCommand {

@@ -25,6 +25,26 @@ struct ModelTests {
         #expect(!copy.text.contains("\"one-task\""))
     }
 
+    @Test func `a typical order gets its message after five tasks and ends after ten`() throws {
+        let orders = OpenOrders(TypicalProcess.model, RequestWriter(Endpoint(port: 1)))
+        let creation = orders.open(startTime: 7)
+        var steps: [String] = []
+
+        for job in 1...TypicalProcess.tasks {
+            let answer = Array(#"{"jobKey":"\#(job)",""#.utf8) + creation
+            let keys = try answer.withUnsafeBytes { try orders.jobs(in: $0) }
+            let key = try #require(keys.first)
+            switch try orders.complete(job: key) {
+            case .task: break
+            case .message: steps.append("message after \(job)")
+            case .end(let startTime): steps.append("end after \(job), begun at \(startTime)")
+            }
+        }
+
+        #expect(steps == ["message after 5", "end after 10, begun at 7"])
+        #expect((2_000...2_100).contains(TypicalProcess.variables.utf8.count))
+    }
+
     @Test func `the port stands in the server's first line`() {
         let line = "thalweg 0.1.0 is listening on http://127.0.0.1:4711 (data in /tmp/x)\n"
 

@@ -37,13 +37,15 @@ struct SpeedTests {
         return squeezed.first { $0.hasPrefix(label) }
     }
 
-    @Test(arguments: [(40.0, "aim"), (40.5, "floor"), (60.0, "floor"), (60.5, "below the floor")])
+    @Test(arguments: [(250.0, "aim"), (250.5, "floor"), (400.0, "floor"), (400.5, "below the floor")])
     func `a value is judged by its aim and its floor`(value: Double, verdict: String) {
         var report = self.emptyReport()
 
-        report.add(Measurement(id: "memory.idle", title: "", value: value, unit: .megabytes))
+        report.add(Measurement(id: "waiting.memory", title: "", value: value, unit: .megabytes))
 
-        #expect(self.line("memory, idle", of: report) == "memory, idle \(value) MB ≤ 40 MB 60 MB \(verdict)")
+        #expect(
+            self.line("memory, peak", of: report) == "memory, peak, with waiting \(value) MB ≤ 250 MB 400 MB \(verdict)"
+        )
         #expect(self.line("instances to", of: report) == "instances to etcd's puts - ≥ 1.00 0.60 not measured")
     }
 
@@ -95,10 +97,10 @@ struct SpeedTests {
 
         try InstanceCost(id: "cluster.throughput", results: results, puts: puts).add(to: &report)
 
-        #expect(self.line("processor", of: report) == "processor time to a put's 1.50 ≤ 1.02 1.76 floor")
+        #expect(self.line("processor time to", of: report) == "processor time to a put's 1.50 ≤ 1.02 1.76 floor")
         #expect(self.line("of an instance", of: report) == "of an instance 500 µs")
         #expect(self.line("of a put", of: report) == "of a put 250 µs")
-        #expect(self.line("disk", of: report) == "disk per instance 7,000 B ≤ 6,000 B 12,000 B floor")
+        #expect(self.line("disk per instance", of: report) == "disk per instance 7,000 B ≤ 6,000 B 12,000 B floor")
     }
 
     @Test func `without etcd and without a known disk the processor time alone is reported`() throws {

@@ -15,7 +15,11 @@ struct ComparedThroughput {
     private var clients: Int { self.load.clients }
 
     /// - Parameter etcd: nil where it is not installed.
-    func run(_ cluster: ThalwegCluster, _ etcd: EtcdCluster?, _ model: Model, _ report: inout Report) throws {
+    /// - Returns: the median rate, and how many instances were created in all.
+    @discardableResult
+    func run(_ cluster: ThalwegCluster, _ etcd: EtcdCluster?, _ model: Model, _ report: inout Report) throws -> (
+        rate: Double, instances: Int
+    ) {
         let definitionKey = try cluster.deploy(model)
         let route = try etcd.map { try self.fasterRoute($0) }
         var keys: [Int64] = []
@@ -53,13 +57,14 @@ struct ComparedThroughput {
         var rate = self.rate(results, isDirect ? "all at the leader" : "over all nodes", leader, leaderChanges, shares)
         rate.details += lateness.details
         report.add(rate)
-        if let route { self.add(results, puts, route.text, etcdLateness, &report) }
+        if let route { self.add(results, puts, route.text, etcdLateness, model, &report) }
         if let network = self.network {
             let limit = DelayLimit(load: self.load, delayMilliseconds: network.delayMilliseconds)
             if let share = limit.share(self.id + ".limit", results, puts) { report.add(share) }
         } else {
-            try InstanceCost(id: self.id, results: results, puts: puts).add(to: &report)
+            try InstanceCost(id: self.id, results: results, puts: puts, hasAims: !model.isTypical).add(to: &report)
         }
+        return (rate.value, keys.count)
     }
 
     /// Runs a turn and adds how late its packets were, where they are delayed.
@@ -135,6 +140,7 @@ struct ComparedThroughput {
         _ puts: [EtcdCluster.Puts],
         _ route: String,
         _ lateness: Lateness,
+        _ model: Model,
         _ report: inout Report
     ) {
         let sorted = puts.sorted { $0.perSecond < $1.perSecond }
@@ -152,10 +158,11 @@ struct ComparedThroughput {
         etcd.add("fastest round", sorted.last?.perSecond ?? 0, .perSecond)
         etcd.details += lateness.details
         report.add(etcd)
-        let ratios = zip(results, puts).map { $0.rate / $1.perSecond }
+        let tasks = Double(model.isTypical ? TypicalProcess.tasks : 1)
+        let ratios = zip(results, puts).map { $0.rate * tasks / $1.perSecond }
         var ratio = Measurement(
             id: self.id + ".ratio",
-            title: "instances to puts\(self.condition)",
+            title: (model.isTypical ? "completed tasks" : "instances") + " to puts\(self.condition)",
             medianOf: ratios,
             unit: .ratio
         )

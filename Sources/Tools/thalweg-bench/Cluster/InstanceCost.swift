@@ -6,6 +6,8 @@ struct InstanceCost {
     let results: [InstanceLoad.Result]
     /// Of the same rounds; empty without etcd.
     let puts: [EtcdCluster.Puts]
+    /// The aims are those of the process with one task.
+    var hasAims = true
 
     /// - Throws: when a round has completed no instance.
     func add(to report: inout Report) throws {
@@ -24,7 +26,8 @@ struct InstanceCost {
         for median in rounds.medians { report.add(median) }
         if !self.puts.isEmpty {
             let title = "processor time of an instance to that of a put"
-            report.add(try rounds.ratio(own + ".ratio", title, of: own, to: other, aim: .processorTime))
+            let aim: Aim? = self.hasAims ? Aim.processorTime : nil
+            report.add(try rounds.ratio(own + ".ratio", title, of: own, to: other, aim: aim))
         }
 
         let bytes = self.results.compactMap(\.diskBytes)
@@ -32,7 +35,7 @@ struct InstanceCost {
             return report.omit(self.id + ".disk", "the data folders lie on no single disk; choose one with --folder")
         }
         var disk = Measurement(id: self.id + ".disk", title: "disk per instance", medianOf: bytes, unit: .bytes)
-        disk.aim = .diskBytes
+        if self.hasAims { disk.aim = .diskBytes }
         report.add(disk)
     }
 }

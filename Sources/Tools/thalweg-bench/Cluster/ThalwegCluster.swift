@@ -17,6 +17,8 @@ final class ThalwegCluster {
         let peerPort: UInt16
         let logPath: String
         fileprivate(set) var server: ServerProcess?
+        fileprivate var isEncrypted = false
+        fileprivate var token: String?
 
         fileprivate init(_ number: Int, _ place: NodePlace, peerPort: UInt16, folder: String) {
             self.number = number
@@ -30,7 +32,11 @@ final class ThalwegCluster {
         var peerAddress: String { "\(self.place.peerHost):\(self.peerPort)" }
 
         /// Where clients reach it; nil while it does not run.
-        var endpoint: Endpoint? { self.server.map { Endpoint(host: self.place.clientHost, port: $0.port) } }
+        var endpoint: Endpoint? {
+            self.server.map {
+                Endpoint(host: self.place.clientHost, port: $0.port, isEncrypted: self.isEncrypted, token: self.token)
+            }
+        }
 
         /// What a node says about a group of process instances; nil while it does not answer.
         func status(group number: Int = ThalwegCluster.group) throws -> GroupStatus? {
@@ -72,13 +78,16 @@ final class ThalwegCluster {
     private(set) var nodes: [Node] = []
 
     /// Makes certificates and data folders for one node at each place, and starts them.
-    /// - Parameter groups: of instances.
+    /// - Parameters:
+    ///   - groups: of instances.
+    ///   - isSecured: clients use TLS and a token; for places on loopback.
     init(
         _ executable: String,
         in folder: TemporaryFolder,
         at places: [NodePlace],
         groups: Int = 1,
-        options: [String] = []
+        options: [String] = [],
+        isSecured: Bool = false
     ) throws {
         self.serveOptions = options
         self.executable = executable
@@ -92,6 +101,7 @@ final class ThalwegCluster {
         try self.command(["certs", "create-ca", "--out", self.authority])
         let members = self.nodes.map { "\($0.number)=\($0.peerAddress)" }.joined(separator: ",")
         for node in self.nodes {
+            node.isEncrypted = isSecured
             try self.makeCertificate(node)
             try self.command([
                 "cluster", "init", "--data", node.data, "--certs", node.certificates, "--members", members,
@@ -99,6 +109,7 @@ final class ThalwegCluster {
             ])
         }
         for node in self.nodes { try self.start(node) }
+        if isSecured { try self.logIn() }
         try self.waitUntilLevel()
     }
 
@@ -117,12 +128,28 @@ final class ThalwegCluster {
         ])
     }
 
+    /// Creates an administrator, whose token all clients then use.
+    private func logIn() throws {
+        try self.wait(until: { try self.nodes.allSatisfy { try self.isReady($0) } })
+        let commands = AdminCommands(executable: self.executable, folder: self.folder)
+        let url = "https://\(self.endpoints[0].host):\(self.endpoints[0].port)"
+        let root = try commands.makeAdministrator(url: url, authority: self.authority + "/ca.pem")
+        let token = String(try commands.run(["tokens", "create"], root).prefix { !$0.isWhitespace })
+        for node in self.nodes { node.token = token }
+        // Another node may learn of the token a moment later.
+        try self.wait(until: { self.nodes.allSatisfy { (try? $0.status()) != nil } })
+    }
+
     // MARK: Nodes
 
     /// Starts a node and waits until it listens.
     func start(_ node: Node) throws {
         var arguments = ["serve", "--data", node.data, "--host", node.place.clientHost, "--port", "0"]
         if node.place.namespace != nil { arguments.append("--insecure") }
+        if node.isEncrypted {
+            let files = node.certificates + "/node"
+            arguments += ["--auth", "--tls-cert", files + ".pem", "--tls-key", files + ".key"]
+        }
         arguments += self.serveOptions
         node.server = try node.place.within {
             try ServerProcess(self.executable, arguments, logPath: node.logPath)
@@ -215,11 +242,19 @@ final class ThalwegCluster {
         group: Int = ThalwegCluster.group,
         meanwhile: () throws -> Void = { try pause(seconds: 0.01) }
     ) throws {
+        try self.wait(
+            until: {
+                try self.isLevel(lag: lag, group: group) && self.runningNodes.allSatisfy { try self.isReady($0) }
+            },
+            meanwhile: meanwhile
+        )
+    }
+
+    private func wait(until isDone: () throws -> Bool, meanwhile: () throws -> Void = { try pause(seconds: 0.01) })
+        throws
+    {
         let end = monotonicNanoseconds() + .nanoseconds(seconds: Self.readyLimitSeconds)
-        while true {
-            if try self.isLevel(lag: lag, group: group), try self.runningNodes.allSatisfy({ try self.isReady($0) }) {
-                return
-            }
+        while try !isDone() {
             guard monotonicNanoseconds() < end else {
                 let log = self.nodes.map { "node \($0.number): " + (Files.text($0.logPath) ?? "").suffix(1_000) }
                 throw BenchError(
@@ -237,11 +272,14 @@ final class ThalwegCluster {
     }
 
     /// Committed events that a node has counted since it started.
-    func eventCount(of node: Node) throws -> Int {
+    func eventCount(of node: Node) throws -> Int { try self.counter("thalweg_events_total", of: node) }
+
+    /// A node's metric for the group of process instances.
+    func counter(_ metric: String, of node: Node) throws -> Int {
         guard let endpoint = node.endpoint else { return 0 }
         let client = try SequentialClient(endpoint)
         let (_, text) = try client.exchange(client.requests.get("/metrics")) { String(decoding: $0, as: UTF8.self) }
-        let name = "thalweg_events_total{group=\"\(Self.group)\"} "
+        let name = "\(metric){group=\"\(Self.group)\"} "
         guard let range = text.firstRange(of: name), let count = Int(text[range.upperBound...].prefix { $0 != "\n" })
         else { throw BenchError("Expected '\(name)' among the metrics, but it is not there") }
         return count

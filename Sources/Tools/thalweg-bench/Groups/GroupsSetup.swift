@@ -33,16 +33,20 @@ struct GroupsSetup {
     }
 
     /// Deploys a model that is new to the cluster, creates and completes instances through all nodes, and checks them.
-    /// - Parameter limit: holds during the load alone.
+    /// - Parameters:
+    ///   - limit: holds during the load alone.
+    ///   - isAtLeader: uses only the leader of the first group.
     static func throughput(
         _ settings: InstanceLoad.Settings,
         of model: Model,
         on cluster: ThalwegCluster,
-        limit: ProcessorLimit? = nil
+        limit: ProcessorLimit? = nil,
+        isAtLeader: Bool = false
     ) throws -> InstanceLoad.Result {
         let definitionKey = try cluster.deploy(model)
         let processIDs = cluster.processIDs
-        let load = try InstanceLoad(settings, model: model, endpoints: cluster.endpoints, processIDs: processIDs)
+        let endpoints = isAtLeader ? [try cluster.leaderEndpoint()] : cluster.endpoints
+        let load = try InstanceLoad(settings, model: model, endpoints: endpoints, processIDs: processIDs)
         let result: InstanceLoad.Result
         if let limit {
             result = try limit.within(processIDs) { try load.run() }

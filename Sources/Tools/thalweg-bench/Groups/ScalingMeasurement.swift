@@ -117,7 +117,7 @@ struct ScalingMeasurement {
         }
         for median in rounds.medians { report.add(median) }
         if showsRates {
-            let (id, aim) = ("groups.unlimited", Aim(direction: .atLeast, limit: 0.9))
+            let (id, aim) = ("groups.unlimited", Aim.eightGroups)
             report.add(try rounds.ratio("\(id).ratio", "8 groups against one", of: "\(id).8", to: "\(id).1", aim: aim))
         }
         if showsSearches {

@@ -5,6 +5,9 @@ struct Endpoint: Hashable {
     /// An IPv4 address.
     var host = "127.0.0.1"
     var port: UInt16
+    var isEncrypted = false
+    /// Sent with each request.
+    var token: String?
 }
 
 /// One keep-alive connection to a server on this machine. One request at a time.
@@ -15,6 +18,7 @@ final class Connection {
     private var input = ResponseBuffer()
     private var output: [UInt8] = []
     private var sentCount = 0
+    private var tls: TLSSession?
 
     /// Connects and waits until that has worked.
     init(_ endpoint: Endpoint) throws {
@@ -29,7 +33,6 @@ final class Connection {
         address.sin_family = sa_family_t(AF_INET)
         address.sin_port = endpoint.port.bigEndian
         guard inet_pton(AF_INET, endpoint.host, &address.sin_addr) == 1 else {
-            close(self.descriptor)
             throw BenchError("Expected an IPv4 address, but got '\(endpoint.host)'")
         }
         let code = withUnsafePointer(to: &address) {
@@ -37,11 +40,8 @@ final class Connection {
                 connect(self.descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
             }
         }
-        guard code == 0 else {
-            let error = BenchError.system("connect to \(endpoint.host):\(endpoint.port)")
-            close(self.descriptor)
-            throw error
-        }
+        guard code == 0 else { throw BenchError.system("connect to \(endpoint.host):\(endpoint.port)") }
+        if endpoint.isEncrypted { self.tls = try TLSSession(descriptor: self.descriptor) }
     }
 
     deinit { close(self.descriptor) }
@@ -55,7 +55,7 @@ final class Connection {
 
     /// Sends a request; returns whether the kernel took all of it. The rest goes with `flush`.
     func send(_ request: [UInt8], isWaiting: Bool) throws -> Bool {
-        self.output = request
+        self.output = try self.tls?.encrypt(request) ?? request
         self.sentCount = 0
         return try self.flush(isWaiting: isWaiting)
     }
@@ -89,8 +89,12 @@ final class Connection {
         _ use: (Int, UnsafeRawBufferPointer) throws -> Value
     ) throws -> Value? {
         let flags = isWaiting ? 0 : Int32(MSG_DONTWAIT)
+        let tls = self.tls
         while true {
-            let count = try self.input.fill { recv(self.descriptor, $0.baseAddress, $0.count, flags) }
+            let count = try self.input.fill { buffer in
+                tls?.receive(into: buffer, flags: flags)
+                    ?? recv(self.descriptor, buffer.baseAddress, buffer.count, flags)
+            }
             if count < 0 {
                 try Interruption.check()
                 if errno == EINTR { continue }
@@ -101,7 +105,7 @@ final class Connection {
                 throw BenchError("Expected a response, but the server closed the connection")
             }
             guard let response = try self.input.response() else {
-                if isWaiting { continue }
+                if isWaiting || tls != nil { continue }
                 return nil
             }
             guard !response.isLast else {

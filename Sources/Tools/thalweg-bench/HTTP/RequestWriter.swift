@@ -1,12 +1,16 @@
 /// Requests as bytes.
 struct RequestWriter {
-    private let host: String
+    /// The header fields of every request.
+    private let common: String
 
-    init(_ endpoint: Endpoint) { self.host = "\(endpoint.host):\(endpoint.port)" }
+    init(_ endpoint: Endpoint) {
+        let authorization = endpoint.token.map { "Authorization: Bearer \($0)\r\n" } ?? ""
+        self.common = "Host: \(endpoint.host):\(endpoint.port)\r\n" + authorization
+    }
 
     /// A request without a body.
     func get(_ path: String) -> [UInt8] {
-        Array("GET \(path) HTTP/1.1\r\nHost: \(self.host)\r\n\r\n".utf8)
+        Array("GET \(path) HTTP/1.1\r\n\(self.common)\r\n".utf8)
     }
 
     /// A request with a body, JSON unless said otherwise.
@@ -21,7 +25,7 @@ struct RequestWriter {
         -> [UInt8]
     {
         let head =
-            "\(method) \(path) HTTP/1.1\r\nHost: \(self.host)\r\nAccept: application/json\r\n"
+            "\(method) \(path) HTTP/1.1\r\n\(self.common)Accept: application/json\r\n"
             + "\(fields)Content-Type: \(contentType)\r\nContent-Length: \(body.count)\r\n\r\n"
         return Array(head.utf8) + body
     }

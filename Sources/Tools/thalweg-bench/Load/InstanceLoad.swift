@@ -1,6 +1,6 @@
 import Glibc
 
-/// Creates instances of a one-task process with some clients and works their jobs with the others, until a time is over
+/// Creates instances of a process with some clients and works their jobs with the others, until a time is over
 /// or a number is reached; then no more are created and the workers finish what is open.
 ///
 /// Creation never runs far ahead: from `openLimit` unfinished instances on, a creating client waits for a completion.
@@ -46,27 +46,39 @@ final class InstanceLoad {
         var creation = LatencyHistogram()
         var completion = LatencyHistogram()
         var consumption: Consumption?
+        /// Of the typical process alone: completed tasks, and the time from an instance's creation to its end.
+        var tasks = 0
+        var duration = LatencyHistogram()
+
+        /// The work done, in instances. Typical ones are under way for long, so they count by their tasks.
+        var instances: Double {
+            self.tasks > 0 ? Double(self.tasks) / Double(TypicalProcess.tasks) : Double(self.completed)
+        }
 
         /// Instances created and completed per second: the slower of the two.
-        var rate: Double { self.seconds > 0 ? Double(min(self.created, self.completed)) / self.seconds : 0 }
+        var rate: Double {
+            guard self.seconds > 0 else { return 0 }
+            return (self.tasks > 0 ? self.instances : Double(min(self.created, self.completed))) / self.seconds
+        }
 
         /// The servers' processor time for each completed instance.
         var processorMicroseconds: Double? {
-            guard let used = self.consumption, self.completed > 0 else { return nil }
-            return used.serverProcessorSeconds * 1e6 / Double(self.completed)
+            guard let used = self.consumption, self.instances > 0 else { return nil }
+            return used.serverProcessorSeconds * 1e6 / self.instances
         }
 
         /// What arrived at the disk for each completed instance.
         var diskBytes: Double? {
-            guard let bytes = self.consumption?.diskBytes, self.completed > 0 else { return nil }
-            return Double(bytes) / Double(self.completed)
+            guard let bytes = self.consumption?.diskBytes, self.instances > 0 else { return nil }
+            return Double(bytes) / self.instances
         }
     }
 
     private enum Work {
         case creation
         case activation
-        case completion
+        case completion(job: Int64)
+        case publication
     }
 
     private static let retryPauseNanoseconds: UInt64 = 5_000_000
@@ -78,6 +90,8 @@ final class InstanceLoad {
     private let pool: ClientPool
     private let creationRequest: [UInt8]
     private let activationRequest: [UInt8]
+    /// Nil unless the process is the typical one.
+    private let orders: OpenOrders?
     /// What is done on each connection, and its last request, for another try.
     private var works: [Work]
     private var requests: [[UInt8]]
@@ -93,6 +107,7 @@ final class InstanceLoad {
     private var isCounting = false
     private var createdCount = 0
     private var creationsUnderWay = 0
+    private var taskCount = 0
     private var result = Result()
     /// Instances that reached their end, warm-up included.
     private(set) var completedCount = 0
@@ -112,6 +127,7 @@ final class InstanceLoad {
         self.settings = settings
         self.processIDs = processIDs
         self.pool = try ClientPool(endpoints, count: count)
+        self.orders = model.isTypical ? OpenOrders(model, self.pool.requests) : nil
         self.creationRequest = self.pool.requests.post("/v2/process-instances", model.creationBody)
         self.activationRequest = self.pool.requests.post(
             "/v2/jobs/activation",
@@ -153,7 +169,7 @@ final class InstanceLoad {
                 self.result.seconds = (now - actualStart).seconds
                 self.result.consumption = consumption.map { self.consumptionSoFar - $0 }
             }
-            let finished = self.createdCount + self.completedCount
+            let finished = self.createdCount + self.taskCount
             let text = "\(self.createdCount) created, \(self.completedCount) completed"
             if try watch.check(finishedRequests: finished, text) { try everySecond() }
         }
@@ -179,6 +195,13 @@ final class InstanceLoad {
         return Double(self.createdCount + self.creationsUnderWay) < due
     }
 
+    /// When the next instance should be created. A steady load counts from then, however late a client is free.
+    private var dueTime: UInt64 {
+        guard let perSecond = self.settings.instancesPerSecond else { return monotonicNanoseconds() }
+        let number = self.createdCount + self.creationsUnderWay
+        return self.startTime + UInt64.nanoseconds(seconds: Double(number) / Double(perSecond))
+    }
+
     /// Lets clients go on that a steady load has held back. In any other a completion does.
     private func resumeCreators() throws {
         guard self.settings.instancesPerSecond != nil else { return }
@@ -197,9 +220,10 @@ final class InstanceLoad {
                 self.idleCreators.append(client)
                 return
             }
+            let request = self.orders?.open(startTime: self.dueTime) ?? self.creationRequest
             self.creationsUnderWay += 1
-            try self.send(self.creationRequest, client)
-        case .activation, .completion:
+            try self.send(request, client)
+        case .activation, .completion, .publication:
             let worker = self.worker(client)
             guard let job = self.jobs[worker].popLast() else {
                 guard !self.isAsking[worker] else { return self.idleHands[worker].append(client) }
@@ -207,8 +231,9 @@ final class InstanceLoad {
                 self.works[client] = .activation
                 return try self.send(self.activationRequest, client)
             }
-            self.works[client] = .completion
-            try self.send(self.pool.requests.post("/v2/jobs/\(job)/completion", "{}"), client)
+            self.works[client] = .completion(job: job)
+            let body = self.orders == nil ? "{}" : TypicalProcess.jobResult
+            try self.send(self.pool.requests.post("/v2/jobs/\(job)/completion", body), client)
         }
     }
 
@@ -241,18 +266,39 @@ final class InstanceLoad {
             guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "list of jobs") }
             let worker = self.worker(client)
             self.isAsking[worker] = false
-            ByteSearch.integers(after: "\"jobKey\":\"", in: answer.body) { self.jobs[worker].append($0) }
+            if let orders = self.orders {
+                self.jobs[worker].append(contentsOf: try orders.jobs(in: answer.body))
+            } else {
+                ByteSearch.integers(after: "\"jobKey\":\"", in: answer.body) { self.jobs[worker].append($0) }
+            }
             while self.jobs[worker].count > 1, let hand = self.idleHands[worker].popLast() { try self.next(hand) }
-        case .completion:
+        case .completion(let job):
             guard answer.status == 204 else { throw LoadWatch.unexpected(answer, "completed job") }
-            self.completedCount += 1
+            self.taskCount += 1
             if self.isCounting {
-                self.result.completed += 1
+                if self.orders != nil { self.result.tasks += 1 }
                 self.result.completion.record(answer.nanoseconds)
             }
-            if let creator = self.idleCreators.popLast() { try self.next(creator) }
+            switch try self.orders?.complete(job: job) {
+            case .some(.task): break
+            case .some(.message(let request)):
+                self.works[client] = .publication
+                return try self.send(request, client)
+            case .some(.end(let startTime)):
+                if self.isCounting { self.result.duration.record(answer.time - startTime) }
+                try self.countEnd()
+            case .none: try self.countEnd()
+            }
+        case .publication:
+            guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "published message") }
         }
         try self.next(client)
+    }
+
+    private func countEnd() throws {
+        self.completedCount += 1
+        if self.isCounting { self.result.completed += 1 }
+        if let creator = self.idleCreators.popLast() { try self.next(creator) }
     }
 
     private func retryRefused(_ now: UInt64) throws {

@@ -1,11 +1,12 @@
 import JSON
 import ProcessKit
 
-/// A process with one service task, and its copies under other names.
+/// A process with one service task, or ``TypicalProcess``, and its copies under other names.
 struct Model {
     let processID: String
     let jobType: String
     let text: String
+    private(set) var isTypical = false
 
     /// Reads the file. It must hold exactly what is looked for here: the id of its one process and the type of its one
     /// task definition.
@@ -20,7 +21,8 @@ struct Model {
         self.jobType = jobType
     }
 
-    init(processID: String, jobType: String, text: String) {
+    init(processID: String, jobType: String, text: String, isTypical: Bool = false) {
+        self.isTypical = isTypical
         self.processID = processID
         self.jobType = jobType
         self.text = text
@@ -31,7 +33,12 @@ struct Model {
         let text = self.text
             .replacing("\"\(self.processID)\"", with: "\"\(self.processID)-\(suffix)\"")
             .replacing("type=\"\(self.jobType)\"", with: "type=\"\(self.jobType)-\(suffix)\"")
-        return Model(processID: "\(self.processID)-\(suffix)", jobType: "\(self.jobType)-\(suffix)", text: text)
+        return Model(
+            processID: "\(self.processID)-\(suffix)",
+            jobType: "\(self.jobType)-\(suffix)",
+            text: text,
+            isTypical: self.isTypical
+        )
     }
 
     /// The value of an attribute in the first start tag with this local name.
@@ -48,6 +55,11 @@ struct Model {
 
     /// Deploys the model and returns the key of the definition.
     func deploy(_ client: SequentialClient) throws -> String {
+        if self.isTypical {
+            _ = try client.json(
+                client.requests.deployment(fileName: "risk.dmn", model: Array(TypicalProcess.decision.utf8))
+            )
+        }
         let request = client.requests.deployment(fileName: self.processID + ".bpmn", model: Array(self.text.utf8))
         let answer = try client.json(request)
         let deployment = answer.objectValue?["deployments"]?.arrayValue?.first?.objectValue

@@ -19,6 +19,7 @@ struct Verification {
                 }
                 keys.append(key)
             }
+            if !keys.isEmpty, keys.count % 500_000 == 0 { Progress.line("  \(keys.count) instances found") }
             let count = page["items"]?.arrayValue?.count ?? 0
             cursor = page["page"]?.objectValue?["endCursor"]?.stringValue
             guard count == Self.pageSize, cursor != nil else { return keys }

@@ -10,13 +10,18 @@ struct CrowdedThroughput {
     }
 
     let names: Names
-    let load: InstanceLoad.Settings
+    var load: InstanceLoad.Settings
     /// How many wait; 0 leaves out all but the first measurement.
     let waiting: Int
     /// Instances a second on the empty server; nil for no aim.
     var rateAim: Double?
     /// How much of that rate should be left beside the waiting ones, in percent.
     let ratioAim: Aim
+    /// Starts an empty server, which then takes turns with the crowded one: filling a server can take so long that the
+    /// machine's speed changes meanwhile. Without it, the crowded server is compared with itself before the crowd came.
+    var startEmpty: (() throws -> ServerProcess)?
+
+    private static let rounds = 3
 
     /// Measures on a server that has nothing to do yet.
     func run(_ model: Model, _ server: ServerProcess, _ report: inout Report) throws {
@@ -43,6 +48,31 @@ struct CrowdedThroughput {
         return (result, load.instanceKeys)
     }
 
+    /// - Returns: the median turn on `server`, the keys of all its turns, and each round's percentage of the rate.
+    private func compare(_ model: Model, _ server: ServerProcess, rateBefore: Double) throws -> (
+        result: InstanceLoad.Result, keys: [Int64], shares: [Double]
+    ) {
+        let rounds = self.startEmpty == nil ? 1 : Self.rounds
+        var turn = self
+        turn.load.seconds /= Double(rounds)
+        var results: [InstanceLoad.Result] = []
+        var keys: [Int64] = []
+        var shares: [Double] = []
+        for _ in 0..<rounds {
+            var emptyRate = rateBefore
+            if let empty = try self.startEmpty?() {
+                defer { empty.stop() }
+                _ = try model.deploy(SequentialClient(port: empty.port))
+                emptyRate = try turn.measure(model, empty).result.rate
+            }
+            let crowded = try turn.measure(model, server)
+            results.append(crowded.result)
+            keys += crowded.keys
+            shares.append(emptyRate > 0 ? crowded.result.rate / emptyRate * 100 : 0)
+        }
+        return (results.sorted { $0.rate < $1.rate }[rounds / 2], keys, shares)
+    }
+
     private func runBesideWaiting(
         _ first: (result: InstanceLoad.Result, keys: [Int64]),
         _ definitionKey: String,
@@ -62,7 +92,7 @@ struct CrowdedThroughput {
                 unit: .perSecond
             )
         )
-        let second = try self.measure(model, server)
+        let second = try self.compare(model, server, rateBefore: first.result.rate)
         // The checks read everything, which takes memory, too.
         let peak = ProcessFacts(processID: server.processID).peakResidentBytes
         let verification = Verification(client: try SequentialClient(port: server.port))
@@ -82,7 +112,7 @@ struct CrowdedThroughput {
         var ratio = Measurement(
             id: self.names.ratio,
             title: "rate beside waiting instances",
-            value: first.result.rate > 0 ? second.result.rate / first.result.rate * 100 : 0,
+            medianOf: second.shares,
             unit: .percent
         )
         ratio.aim = self.ratioAim

@@ -1,5 +1,3 @@
-import ProcessKit
-
 /// Creations of instances on a plain server and on one with TLS, login and tenants; on the latter also beside
 /// unwelcome requests.
 struct LoginMeasurement {
@@ -13,7 +11,6 @@ struct LoginMeasurement {
         var tenantServed = 0.0
     }
 
-    private static let password = "a password for measuring"
     /// `root:wrong` in Base64.
     private static let guess = "Basic cm9vdDp3cm9uZw=="
     /// 100,000 a minute.
@@ -25,27 +22,32 @@ struct LoginMeasurement {
     let modelPath: String
     let clients: Int
     let seconds: Int
+    /// Leaves out idle connections and unwelcome requests.
+    var costOnly = false
+
+    private var commands: AdminCommands { AdminCommands(executable: self.launcher.executable, folder: self.folder) }
 
     /// - Parameter idleCount: connections whose memory is measured.
     func run(rounds count: Int, idleCount: Int, _ report: inout Report) throws {
         let (authority, server) = (self.folder.newPath("ca"), self.folder.newPath("server"))
-        try self.thalweg(["certs", "create-ca", "--out", authority])
-        try self.thalweg(
+        try self.commands.run(["certs", "create-ca", "--out", authority])
+        try self.commands.run(
             ["certs", "create-node", "--ca", authority, "--node", "1", "--host", "127.0.0.1", "--out", server]
         )
-        try self.measureIdle(count: idleCount, certificate: server + "/node", &report)
+        if !self.costOnly { try self.measureIdle(count: idleCount, certificate: server + "/node", &report) }
         guard count > 0 else { return }
         let rounds = try (1...count).map { number in
             Progress.line("round \(number) of \(count)")
             return try self.round(authority: authority + "/ca.pem", certificate: server + "/node")
         }
-        func add(_ id: String, _ title: String, _ unit: Unit, atLeast aim: Double? = nil, _ value: (Round) -> Double) {
+        func add(_ id: String, _ title: String, _ unit: Unit, aim: Aim? = nil, _ value: (Round) -> Double) {
             var measurement = Measurement(id: "login." + id, title: title, medianOf: rounds.map(value), unit: unit)
-            measurement.aim = aim.map { Aim(direction: .atLeast, limit: $0) }
+            measurement.aim = aim
             report.add(measurement)
         }
         add("plain", "created without TLS and login", .perSecond) { $0.plain }
-        add("ratio", "with TLS and a token, against that", .ratio, atLeast: 0.8) { $0.guarded / $0.plain }
+        add("ratio", "with TLS and a token, against that", .ratio, aim: .withLogin) { $0.guarded / $0.plain }
+        if self.costOnly { return }
         add("guesses", "wrong logins refused", .perSecond) { $0.guesses }
         add("guesses.ratio", "created beside them, against alone", .ratio) { $0.besideGuesses / $0.guarded }
         add("tenant", "created by a tenant over its quota of \(Self.quota)", .perSecond) { $0.tenantServed }
@@ -91,13 +93,14 @@ struct LoginMeasurement {
         var round = Round()
         let plain = try self.launcher.start(data: self.folder.newPath("data"))
         let url = "http://127.0.0.1:\(plain.port)"
-        try self.thalweg(["deploy", self.modelPath, "--url", url])
+        try self.commands.run(["deploy", self.modelPath, "--url", url])
         round.plain = try self.load(url, tenant: "<default>", nil).successRate()
         plain.stop()
 
         try self.withTenants(authority, certificate) { url, quiet, _ in
             round.guarded = try self.load(url, tenant: "quiet", quiet).successRate()
         }
+        if self.costOnly { return round }
         try self.withTenants(authority, certificate) { url, quiet, _ in
             let guesses = try self.load(url, tenant: "quiet", Self.guess, rate: Self.unwelcomeRate)
             round.besideGuesses = try self.load(url, tenant: "quiet", quiet).successRate()
@@ -141,39 +144,16 @@ struct LoginMeasurement {
         let server = try self.launcher.start(data: data, arguments: tls + ["--auth", "--multi-tenancy"])
         defer { server.stop() }
         let url = "https://127.0.0.1:\(server.port)"
-        var root = ["THALWEG_URL": url, "THALWEG_CA_FILE": authority]
-        try self.thalweg(["admin", "init", "root"], root)
-        (root["THALWEG_USER"], root["THALWEG_PASSWORD"]) = ("root", Self.password)
+        let root = try self.commands.makeAdministrator(url: url, authority: authority)
         let credentials = try ["quiet", "noisy"].map { name in
-            try self.thalweg(["tenants", "create", name], root)
-            try self.thalweg(["users", "create", name, "--no-password", "--role", "developer"], root)
-            try self.thalweg(["tenants", "add", name, "--user", name], root)
-            try self.thalweg(["deploy", self.modelPath, "--tenant", name], root)
-            let token = try self.thalweg(["tokens", "create", "--user", name], root)
+            try self.commands.run(["tenants", "create", name], root)
+            try self.commands.run(["users", "create", name, "--no-password", "--role", "developer"], root)
+            try self.commands.run(["tenants", "add", name, "--user", name], root)
+            try self.commands.run(["deploy", self.modelPath, "--tenant", name], root)
+            let token = try self.commands.run(["tokens", "create", "--user", name], root)
             return "Bearer " + token.prefix { !$0.isWhitespace }
         }
-        try self.thalweg(["tenants", "quota", "noisy", "--requests-per-second", "\(Self.quota)"], root)
+        try self.commands.run(["tenants", "quota", "noisy", "--requests-per-second", "\(Self.quota)"], root)
         try body(url, credentials[0], credentials[1])
-    }
-
-    /// Runs a command, with the password as its standard input.
-    ///
-    /// - Returns: its standard output.
-    @discardableResult
-    private func thalweg(_ arguments: [String], _ environment: [String: String] = [:]) throws -> String {
-        let (input, output) = (self.folder.newPath("input"), self.folder.newPath("output"))
-        try Files.write(Array((Self.password + "\n").utf8), to: input)
-        let process = try ChildProcess(
-            [self.launcher.executable] + arguments,
-            input: .file(input),
-            output: .file(output),
-            errors: output + ".errors",
-            environment: environment
-        )
-        guard try process.wait(seconds: 60) == 0 else {
-            let errors = Files.text(output + ".errors") ?? ""
-            throw BenchError("Expected 'thalweg \(arguments.joined(separator: " "))' to work, but got: \(errors)")
-        }
-        return Files.text(output) ?? ""
     }
 }

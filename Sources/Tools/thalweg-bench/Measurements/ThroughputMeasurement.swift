@@ -47,10 +47,10 @@ struct ThroughputMeasurement {
         measurement.add("completed", Double(result.completed), .count)
         measurement.add("counted", result.seconds, .seconds)
         measurement.add("refused and repeated", Double(result.refusals), .count)
-        if let used = result.consumption, result.seconds > 0, result.completed > 0 {
+        if let used = result.consumption, result.seconds > 0, result.instances > 0 {
             measurement.add("server", used.serverProcessorSeconds / result.seconds, .cores)
             measurement.add("load generator", used.ownProcessorSeconds / result.seconds, .cores)
-            measurement.add("written per instance", Double(used.writtenBytes) / Double(result.completed), .bytes)
+            measurement.add("written per instance", Double(used.writtenBytes) / result.instances, .bytes)
         }
         if let time = result.processorMicroseconds { measurement.add("server per instance", time, .microseconds) }
         if let bytes = result.diskBytes { measurement.add("disk per instance", bytes, .bytes) }

@@ -31,7 +31,8 @@ struct WaitingMeasurement {
             names: Self.names,
             load: self.load,
             waiting: self.waiting,
-            ratioAim: .besideWaiting
+            ratioAim: .besideWaiting,
+            startEmpty: { try launcher.start(data: folder.newPath("empty")) }
         )
         try throughput.run(model, server, &report)
 
@@ -44,7 +45,13 @@ struct WaitingMeasurement {
         report.add(memory)
 
         server.stop()
-        report.add(self.size(of: data))
+        let size = self.size(of: data)
+        report.add(size)
+        let each = size.value * 1e6 / Double(self.waiting)
+        var disk = Measurement(id: "waiting.disk", title: "that for each waiting instance", value: each, unit: .bytes)
+        disk.aim = .waitingBytes
+        disk.add("waiting", Double(self.waiting), .count)
+        report.add(disk)
         let seconds = try StartUp.times(launcher, count: self.starts) { data }
         report.add(
             StartMeasurement.measurement(
@@ -63,7 +70,6 @@ struct WaitingMeasurement {
             value: Double(Files.allocatedBytes(in: data)) / 1e6,
             unit: .megabytes
         )
-        size.aim = .waitingFolder
         for part in ["state", "history", "log"] {
             size.add(part, Double(Files.allocatedBytes(in: "\(data)/\(part)")) / 1e6, .megabytes)
         }

@@ -20,7 +20,7 @@ struct Rounds {
 
     /// The median of the rounds' ratios of one measurement to another.
     /// - Throws: unless both have been measured, and `base` is above 0.
-    func ratio(_ id: String, _ title: String, of other: String, to base: String, aim: Aim) throws -> Measurement {
+    func ratio(_ id: String, _ title: String, of other: String, to base: String, aim: Aim?) throws -> Measurement {
         let pairs = Array(zip(self.turns[other] ?? [], self.turns[base] ?? []))
         guard !pairs.isEmpty, pairs.allSatisfy({ $0.1.value > 0 }) else {
             throw BenchError("Expected values above 0 of '\(base)' to compare '\(other)' with, but got none")

@@ -14,6 +14,16 @@ enum SpeedSummary {
 
     static let rows: [Row] = [
         Row(label: "instances to etcd's puts", id: "cluster.throughput.ratio", unit: .ratio, aim: .throughput),
+        Row(label: "typical tasks to etcd's puts", id: "cluster.typical.ratio", unit: .ratio, aim: .typicalTasks),
+        Row(label: "  instances", id: "cluster.typical", unit: .perSecond),
+        Row(label: "  processor time of each", id: "cluster.typical.processor", unit: .microseconds),
+        Row(label: "  disk writes of each", id: "cluster.typical.disk", unit: .bytes),
+        Row(label: "  events of each", id: "cluster.typical.log", unit: .bytes),
+        Row(label: "  duration at half load, p50", id: "cluster.typical.latency", unit: .milliseconds),
+        Row(label: "  p99", id: "cluster.typical.latency", detail: "p99", unit: .milliseconds),
+        Row(label: "TLS and tokens to none", id: "login.ratio", unit: .ratio, aim: .withLogin),
+        Row(label: "  instances on three nodes", id: "cluster.tls.ratio", unit: .ratio),
+        Row(label: "eight groups to one", id: "groups.unlimited.ratio", unit: .ratio, aim: .eightGroups),
         Row(label: "one client, at the leader", id: "cluster.sequence.leader.ratio", unit: .ratio, aim: .inSequence),
         Row(label: "one client, at a follower", id: "cluster.sequence.follower.ratio", unit: .ratio, aim: .inSequence),
         Row(label: "10 ms links, to etcd's puts", id: "cluster.delay.ratio", unit: .ratio, aim: .delayedThroughput),
@@ -35,7 +45,8 @@ enum SpeedSummary {
         Row(label: "  of an instance", id: "cluster.throughput.processor", unit: .microseconds),
         Row(label: "  of a put", id: "cluster.throughput.etcd.processor", unit: .microseconds),
         Row(label: "disk per instance", id: "cluster.throughput.disk", unit: .bytes, aim: .diskBytes),
-        Row(label: "rate beside 1M waiting", id: "waiting.ratio", unit: .percent, aim: .besideWaiting),
+        Row(label: "rate beside waiting ones", id: "waiting.ratio", unit: .percent, aim: .besideWaiting),
+        Row(label: "  waiting", id: "waiting.disk", detail: "waiting", unit: .count),
         Row(label: "restore to a TLS copy", id: "cluster.restore.ratio", unit: .ratio, aim: .restore),
         Row(label: "  restored", id: "cluster.restore", detail: "in all", unit: .megabytes),
         Row(
@@ -47,9 +58,9 @@ enum SpeedSummary {
         Row(label: "cost of 100 searches/s", id: "reads.cost", unit: .percent, aim: .searchCost),
         Row(label: "search beside load, p99", id: "reads.search.busy", unit: .milliseconds, aim: .busySearch),
         Row(label: "memory, idle", id: "memory.idle", unit: .megabytes, aim: .idleMemory),
-        Row(label: "memory, peak, 1M waiting", id: "waiting.memory", unit: .megabytes, aim: .waitingMemory),
-        Row(label: "data folder, 1M waiting", id: "waiting.folder", unit: .megabytes, aim: .waitingFolder),
-        Row(label: "restart, 1M waiting", id: "waiting.restart", unit: .milliseconds, aim: .waitingRestart),
+        Row(label: "memory, peak, with waiting", id: "waiting.memory", unit: .megabytes, aim: .waitingMemory),
+        Row(label: "disk per waiting instance", id: "waiting.disk", unit: .bytes, aim: .waitingBytes),
+        Row(label: "restart with waiting ones", id: "waiting.restart", unit: .milliseconds, aim: .waitingRestart),
     ]
 
     /// All rows, whether or not the report has their measurements.
@@ -82,6 +93,7 @@ enum SpeedSummary {
     private static func verdict(_ value: Double?, _ aim: Aim) -> String {
         guard let value else { return "not measured" }
         if aim.isMet(by: value) { return "aim" }
+        guard aim.floor != nil else { return "missed" }
         return aim.isFloorMet(by: value) ? "floor" : "below the floor"
     }
 }

@@ -1,0 +1,65 @@
+/// How far each unfinished instance of ``TypicalProcess`` has got. Its variable `Order` identifies it.
+final class OpenOrders {
+    /// What follows a completed task.
+    enum Next {
+        case task
+        case message(request: [UInt8])
+        case end(startTime: UInt64)
+    }
+
+    /// A message may arrive before its subscription.
+    private static let timeToLiveMilliseconds = 10_000
+
+    private let requests: RequestWriter
+    private let processID: String
+    /// Begins with the time in microseconds, so that no earlier load has used the same numbers.
+    private var lastOrder = Int64(monotonicNanoseconds() / 1_000)
+    private var orders: [Int64: (startTime: UInt64, tasks: Int)] = [:]
+    private var ordersByJob: [Int64: Int64] = [:]
+
+    init(_ model: Model, _ requests: RequestWriter) {
+        self.requests = requests
+        self.processID = model.processID
+    }
+
+    /// The request that creates the next instance.
+    func open(startTime: UInt64) -> [UInt8] {
+        self.lastOrder += 1
+        self.orders[self.lastOrder] = (startTime, 0)
+        let variables = #"{"Order":"\#(self.lastOrder)",\#(TypicalProcess.variables)}"#
+        let body = #"{"processDefinitionId":"\#(self.processID)","variables":\#(variables)}"#
+        return self.requests.post("/v2/process-instances", body)
+    }
+
+    /// The keys of the jobs in the answer to an activation.
+    func jobs(in body: UnsafeRawBufferPointer) throws -> [Int64] {
+        var keys: [Int64] = []
+        var orders: [Int64] = []
+        // Both patterns begin with a letter that is rare in the answer, so the search skips the variables quickly.
+        ByteSearch.integers(after: "jobKey\":\"", in: body) { keys.append($0) }
+        ByteSearch.integers(after: "Order\":\"", in: body) { orders.append($0) }
+        guard keys.count == orders.count else {
+            throw BenchError("Expected an order in each of \(keys.count) jobs, but found \(orders.count)")
+        }
+        for (key, order) in zip(keys, orders) { self.ordersByJob[key] = order }
+        return keys
+    }
+
+    /// Notes that the completion of a job was acknowledged.
+    func complete(job: Int64) throws -> Next {
+        guard let order = self.ordersByJob.removeValue(forKey: job), var state = self.orders[order] else {
+            throw BenchError("Expected job \(job) to belong to an open order, but it does not")
+        }
+        state.tasks += 1
+        guard state.tasks < TypicalProcess.tasks else {
+            self.orders[order] = nil
+            return .end(startTime: state.startTime)
+        }
+        self.orders[order] = state
+        guard state.tasks == TypicalProcess.tasksBeforeMessage else { return .task }
+        let body =
+            #"{"name":"payment","correlationKey":"\#(order)","timeToLive":\#(Self.timeToLiveMilliseconds),"#
+            + #""variables":{"paid":true}}"#
+        return .message(request: self.requests.post("/v2/messages/publication", body))
+    }
+}

@@ -1,0 +1,38 @@
+import ProcessKit
+
+/// Runs commands of `thalweg` that may ask for the administrator's password.
+struct AdminCommands {
+    static let password = "a password for measuring"
+
+    let executable: String
+    let folder: TemporaryFolder
+
+    /// Creates the first administrator of a server.
+    /// - Returns: the environment in which commands run as that user.
+    func makeAdministrator(url: String, authority: String) throws -> [String: String] {
+        var root = ["THALWEG_URL": url, "THALWEG_CA_FILE": authority]
+        try self.run(["admin", "init", "root"], root)
+        (root["THALWEG_USER"], root["THALWEG_PASSWORD"]) = ("root", Self.password)
+        return root
+    }
+
+    /// Runs a command, with the password as its standard input.
+    /// - Returns: its standard output.
+    @discardableResult
+    func run(_ arguments: [String], _ environment: [String: String] = [:]) throws -> String {
+        let (input, output) = (self.folder.newPath("input"), self.folder.newPath("output"))
+        try Files.write(Array((Self.password + "\n").utf8), to: input)
+        let process = try ChildProcess(
+            [self.executable] + arguments,
+            input: .file(input),
+            output: .file(output),
+            errors: output + ".errors",
+            environment: environment
+        )
+        guard try process.wait(seconds: 60) == 0 else {
+            let errors = Files.text(output + ".errors") ?? ""
+            throw BenchError("Expected 'thalweg \(arguments.joined(separator: " "))' to work, but got: \(errors)")
+        }
+        return Files.text(output) ?? ""
+    }
+}
