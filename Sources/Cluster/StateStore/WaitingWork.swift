@@ -10,19 +10,22 @@ package struct WaitingWork: Sendable {
     /// A failure is reported for a minute even if a later run completes at once, or no count would ever see it.
     private static func failedRunsQuery(now: GroupTime) -> String {
         """
-        SELECT scheduleName, tenantId, count(*), max(processInstanceKey)
+        SELECT scheduleName, tenantId, count(*), processInstanceKey, max(runKey)
         FROM schedule_run run INDEXED BY schedule_run_running
         WHERE state = 1 AND EXISTS(
             WITH RECURSIVE called(instance) AS (
                 SELECT run.processInstanceKey UNION ALL
                 SELECT child.processInstanceKey FROM called JOIN process_instance child
                 ON child.parentProcessInstanceKey = called.instance WHERE child.state IN (0, 3)
-            ) SELECT 1 FROM called JOIN incident ON incident.processInstanceKey = called.instance AND incident.state = 0
-            WHERE NOT EXISTS(
+            ), raised(time) AS (
+                SELECT incident.creationTime FROM called
+                JOIN incident ON incident.processInstanceKey = called.instance AND incident.state = 0
+                UNION ALL SELECT incidentDate FROM schedule_remote_run remote
+                WHERE remote.runKey = run.runKey AND incidentDate IS NOT NULL
+            ) SELECT 1 FROM raised WHERE NOT EXISTS(
                 SELECT 1 FROM schedule_run later INDEXED BY schedule_run_over WHERE later.scheduleKey = run.scheduleKey
                 AND later.state = 2 AND later.runKey > run.runKey AND later.endDate IS NOT NULL
-                AND later.endDate >= incident.creationTime
-                AND max(later.endDate, \(now)) >= incident.creationTime + 60000
+                AND later.endDate >= raised.time AND max(later.endDate, \(now)) >= raised.time + 60000
             )
         ) GROUP BY scheduleKey
         """
@@ -63,7 +66,8 @@ package struct WaitingWork: Sendable {
                 """
             ) ?? 0
         let failed = try database.prepare(Self.failedRunsQuery(now: now))
-        while openIncidents > 0, try failed.step() {
+        let elsewhere = try database.int64("SELECT count(incidentDate) FROM schedule_remote_run") ?? 0
+        while openIncidents + elsewhere > 0, try failed.step() {
             failedRuns.append((failed.text(0), failed.text(1), failed.int64(2), failed.int64(3)))
         }
         let waiting = try database.prepare(

@@ -382,6 +382,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(RunnerRecord.blank)
     try state.insert(WatchRecord.blank)
     try state.insert(WatchCursorRecord.blank)
+    try state.insert(RemoteRunRecord.blank)
     try state.insert(ObjectEntryRecord.blank)
     try state.insert(ObjectLockRecord.blank)
     try state.insert(ArrivalRecord.blank)

@@ -142,7 +142,7 @@ extension CodingSamples {
             .quarantine(subject: .transfer(sourceGroup: 0, sequence: 5), reason: text, mark: quarantine.mark),
             .passOver(2, through: 5),
             .forgetRequests(.polls, through: 6), .closeSubmissions(GatewayID(.results, incarnation: 7), below: 8),
-        ] + migrationTransfers
+        ] + migrationTransfers + startTransfers
 
     private static var change: Command.UserTaskChange {
         var change = Command.UserTaskChange()

@@ -2,6 +2,7 @@ import Identifiers
 import Records
 import StateMachine
 
+@testable import ProcessEngine
 @testable import Schedules
 
 /// The events of schedules.
@@ -98,5 +99,21 @@ extension CodingSamples {
         ("watchSaved", WatchSaved(watch)), ("watchRenewed", WatchRenewed(key: key, leaseEnd: 1)),
         ("watchRemoved", WatchRemoved(key)), ("watchCursorRemoved", WatchCursorRemoved(key)),
         ("watchCursorSaved", WatchCursorSaved(WatchCursorRecord(key: key, epoch: 1, sequence: 2, value: [0x31]))),
+        ("remoteRunSaved", RemoteRunSaved(RemoteRunRecord(key: key, incidentAt: 1))),
+        ("remoteRunRemoved", RemoteRunRemoved(key)),
     ]
+
+    /// What groups tell each other about the instances that schedules and start events start.
+    static var startTransfers: [InternalCommand] {
+        let creation = Command.CreateInstance(definition: .key(other), tags: ["t"], businessID: "b")
+        let contents: [Transfer] = [
+            .slots(.change(.start(RemoteStart(key: key, creation: creation, refusal: text)), epoch: 1)),
+            .slots(.change(.start(RemoteStart(key: key, creation: creation, eventID: "e")), epoch: 0)),
+            .report(.started(run: key, instance: other)), .report(.ended(instance: key, isCompleted: true)),
+            .report(.refused(run: key, reason: text, isQuarantined: true)),
+            .report(.incident(instance: key, raisedAt: 1)), .report(.incident(instance: key, raisedAt: nil)),
+            .cancellation(key), .quarantinedStart(definition: key, eventID: "e"),
+        ]
+        return contents.map { .receive($0, sourceGroup: 1, sequence: 11) }
+    }
 }

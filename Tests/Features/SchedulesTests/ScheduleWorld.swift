@@ -42,6 +42,8 @@ final class TestEngine: RunEngine {
         processID != "missing"
     }
 
+    func send(_ order: StartOrder, for run: Key, in transaction: Transaction) -> Bool { false }
+
     func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState) {
         if let failure = failure.withLock({ $0 }) { throw failure }
         orders.withLock { $0.append(order) }

@@ -20,7 +20,9 @@ import Testing
         _ = try? await eventually("the runs", within: .seconds(60)) {
             let filter = #"{"filter":{"scheduleName":"\#(name)"}}"#
             found = try await user.call("POST", "\(root)/schedule-runs/search", filter).items
-            return found.map { $0.text("state") }.joined(separator: " ") == states ? true : nil
+            // Another group reports the instance of a run a moment after its start.
+            let isStarting = found.contains { $0.text("state") == "RUNNING" && $0["processInstanceKey"] == .null }
+            return !isStarting && found.map { $0.text("state") }.joined(separator: " ") == states ? true : nil
         }
         try #require(found.map { $0.text("state") }.joined(separator: " ") == states)
         return found

@@ -2,9 +2,16 @@ import Records
 package import StateMachine
 
 /// What schedules need of whoever executes processes (`docs/internals/schedules.md`). Everything happens within the
-/// transaction that is passed, so a run and its instance are committed together or not at all.
+/// transaction that is passed, so a run and its instance are committed together or not at all. For an instance in
+/// another group, that holds for the run and the transfer that starts it.
 package protocol RunEngine: Sendable {
     func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) throws -> Bool
+
+    /// Has another group start the instance, if it belongs there. That group reports what becomes of it.
+    ///
+    /// - Returns: false if it is to be started here.
+    /// - Throws: a rejection if it cannot be started.
+    func send(_ order: StartOrder, for run: Key, in transaction: Transaction) throws -> Bool
 
     /// - Returns: the instance, and what its run is now: it may have ended at once.
     /// - Throws: a rejection if it cannot be started.
@@ -13,7 +20,7 @@ package protocol RunEngine: Sendable {
     /// Begins to end an instance. Its end is told like any other, perhaps before this returns.
     func cancel(_ instance: Key, in transaction: Transaction) throws
 
-    /// Whether the instance, or one that it has called, has an open incident.
+    /// Whether an instance of this group, or one that it has called, has an open incident.
     func hasIncident(_ instance: Key, in state: any GroupState) throws -> Bool
 
     /// From now on schedules are to hear of messages with this name, whichever group they are published in.

@@ -10,13 +10,14 @@ extension Module {
         eventNumbers: 1_500...1_599,
         records: [
             ScheduleRecord.self, CalendarRecord.self, RunRecord.self, DeliveryRecord.self, WatchRecord.self,
-            WatchCursorRecord.self,
+            WatchCursorRecord.self, RemoteRunRecord.self,
         ],
         views: [.schedule, .calendar, .scheduleRun],
         events: [
             ScheduleSaved.self, ScheduleAdvanced.self, ScheduleRemoved.self, RunSaved.self, RunRemoved.self,
             CalendarSaved.self, CalendarFollowed.self, CalendarRemoved.self, DeliverySaved.self, DeliveryRemoved.self,
             WatchSaved.self, WatchRenewed.self, WatchRemoved.self, WatchCursorSaved.self, WatchCursorRemoved.self,
+            RemoteRunSaved.self, RemoteRunRemoved.self,
         ],
         commands: [
             SaveSchedule.self, DeleteSchedule.self, PauseSchedule.self, RunSchedule.self, BackfillSchedule.self,
@@ -32,9 +33,8 @@ extension Module {
         ],
         featureLevel: 2,
         link: { group, environment in
-            guard group == Scheduler.home else { return }
             ScheduledInstances.observeInstances(in: &environment)
-            Scheduler.observeObjects(in: &environment)
+            if group == Scheduler.home { Scheduler.observeObjects(in: &environment) }
         },
         runtime: { group, environment in
             group == Scheduler.home ? ScheduledInstances.scheduler(in: environment) : nil
@@ -45,7 +45,7 @@ extension Module {
 /// The schedules at work in their group. What is due follows from their rows and the time alone, so a new leader finds
 /// what the last one did not commit, and nothing else.
 package final class Scheduler: ModuleRuntime {
-    /// The group that has all schedules, and the instances that they start.
+    /// The group that has all schedules and their runs.
     package static let home: GroupID = 1
     private static let cachedCalendars = 64
 

@@ -235,9 +235,7 @@ extension Execution {
     /// What follows from the end of an instance, however it ended.
     func instanceEnded(_ instance: ProcessInstanceRecord) throws {
         if instance.parentInstanceKey != nil { enqueue(.calledInstanceEnded(instance: instance.key)) }
-        if !instance.tags.isEmpty, instance.parentInstanceKey == nil {
-            try environment.observer?.instanceEnded(instance.key, tags: instance.tags, in: transaction)
-        }
+        if !instance.tags.isEmpty, instance.parentInstanceKey == nil { try reportEnd(of: instance) }
         try releaseLocks(of: instance)
     }
 

@@ -166,6 +166,10 @@ struct ReceiveTransfer: EngineInternalCommand, FieldCoded {
     var mark: ExecutionMark { ExecutionMark(kind: .transfer, id: sequence, name: "\(sourceGroup)") }
     var isFromClusterGroup: Bool { sourceGroup == EngineGroups.cluster }
 
+    func refused(because reason: String) -> InternalCommand? {
+        content.refused(because: reason).map { .receive($0, sourceGroup: sourceGroup, sequence: sequence) }
+    }
+
     func execute(in execution: Execution) throws {
         try execution.receive(content, sourceGroup: sourceGroup, sequence: sequence)
     }

@@ -40,6 +40,7 @@ package final class Execution {
     var pendingResult: LoopInstanceRecord?
     /// What other groups are told behind all that the steps of this command tell them, however those end.
     var closingTransfers: [(target: GroupID, content: Transfer)] = []
+    private var haveIncidentsChanged = false
     let slotCache: SlotCache
     let changeCache: ChangeCache
     let messageCursors: MessageCursors
@@ -90,6 +91,7 @@ package final class Execution {
         try transaction.emit(event)
         contentBytes += event.contentBytes
         if Kind.self == DefinitionAdded.self || Kind.self == DefinitionDeleted.self { definitions.forgetLatest() }
+        if Kind.self == IncidentCreated.self || Kind.self == IncidentResolved.self { haveIncidentsChanged = true }
         if Kind.self == FileVersionAdded.self || Kind.self == DefinitionDeleted.self {
             try transaction.runtime(Engine.self).services.markStale()
         }
@@ -142,6 +144,7 @@ package final class Execution {
     private func run() throws {
         try workOff()
         if !held.isEmpty { try storeHeld() }
+        if haveIncidentsChanged { try reportIncidents() }
         for (target, content) in closingTransfers { try tell(target, content) }
     }
 

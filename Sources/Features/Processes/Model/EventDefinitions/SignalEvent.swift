@@ -177,16 +177,7 @@ extension Execution {
         origin: Key?
     ) throws {
         guard let elementInstance = subscription.elementInstanceKey, let instance = subscription.processInstanceKey
-        else {
-            _ = try createInstance(
-                of: subscription.definitionKey,
-                startElementID: subscription.elementID,
-                variables: variables,
-                correlationKey: nil,
-                origin: origin
-            )
-            return
-        }
+        else { return try start(subscription, variables: variables, origin: origin) }
         guard try isRunnable(instance) else { return try keep(variables, for: subscription, of: instance) }
         if subscription.isInterrupting { try emit(SignalSubscriptionClosed(subscription.key)) }
         try trigger(subscription.elementID, host: elementInstance, variables: variables, part: subscription.key)

@@ -217,6 +217,14 @@ extension Execution {
             case .batch(let content): try takeOver(content)
             case .signal(let signal):
                 if !isPutAside(sequence, from: sourceGroup) { try takeOver(signal, from: sourceGroup) }
+            case .report(let report):
+                if !isPutAside(sequence, from: sourceGroup) {
+                    try environment.observer?.received(report, in: transaction)
+                }
+            case .cancellation(let instance):
+                if !isPutAside(sequence, from: sourceGroup) { try terminate(instance) }
+            case .quarantinedStart(let definition, let eventID):
+                try quarantineStart(at: eventID, of: definition, startedIn: sourceGroup)
             }
             try emit(TransferReceived(sourceGroup: sourceGroup, sequence: sequence))
         }

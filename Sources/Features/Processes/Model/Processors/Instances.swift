@@ -88,7 +88,7 @@ extension Execution {
         }
     }
 
-    private func wantedDefinition(_ reference: DefinitionReference, tenantID: String) throws -> DefinitionRecord {
+    func wantedDefinition(_ reference: DefinitionReference, tenantID: String) throws -> DefinitionRecord {
         switch reference {
         case .key(let key):
             guard let found = try state.definition(key), found.tenantID == tenantID, found.deletedAt == nil else {

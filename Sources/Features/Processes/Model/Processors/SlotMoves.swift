@@ -209,7 +209,7 @@ extension Execution {
         case .receipt(let event, _): try keep(event.request)
         case .queued(let row, let isThere): try keep(row, isThere: isThere)
         // Nothing of it is a row.
-        case .returned: break
+        case .returned, .start: break
         }
     }
 

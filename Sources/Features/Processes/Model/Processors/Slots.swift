@@ -47,7 +47,7 @@ extension Execution {
     /// A creation belongs to the slot of its business id, or else of its idempotency key.
     func create(_ command: Command.CreateInstance, as request: RequestID) throws -> Answer? {
         let isSpread = try hasSlots()
-        // Schedules start their instances where they are. Their lane is also that of all clients of a server alone.
+        // Schedules have chosen the group already. Their lane is also that of all clients of a server alone.
         guard transaction.request == request, isSpread || request.lane == .client else {
             return try process(command, request: request)
         }
@@ -93,6 +93,7 @@ extension Execution {
             let run = try known(change)
             guard epoch <= run.epoch else { return false }
             if epoch == run.epoch, run.group == group {
+                guard try hasDefinition(for: change) else { return false }
                 try take(change, mayAct: mayAct)
             } else {
                 try tell(source, .slots(.bounce(change, run)))
@@ -130,7 +131,7 @@ extension Execution {
             // It was said of a suspended instance, which has been resumed.
             if let subscription = try state.subscription(key), try !isSuspended(subscription) { return }
             try tellSlot(change, mayAct: mayAct)
-        case .message, .receipt, .returned, .queued: try tellSlot(change, mayAct: mayAct)
+        case .message, .receipt, .returned, .queued, .start: try tellSlot(change, mayAct: mayAct)
         }
     }
 
@@ -153,6 +154,7 @@ extension Execution {
             try keep(event.request)
             try mirror(.receipt(event, slot))
         case .returned(let delivery): try takeBack(delivery, mayAct: mayAct)
+        case .start(let start): try take(start, mayAct: mayAct)
         // Only copies bring these.
         case .message, .queued: break
         }

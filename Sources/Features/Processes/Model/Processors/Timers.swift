@@ -71,12 +71,7 @@ extension Execution {
 
     private func triggerStart(_ timer: TimerRecord) throws {
         try scheduleNext(timer)
-        _ = try createInstance(
-            of: timer.definitionKey,
-            startElementID: timer.elementID,
-            variables: VariableDocument(),
-            correlationKey: nil
-        )
+        try startAnywhere(timer.definitionKey, at: timer.elementID, variables: VariableDocument())
     }
 
     /// Goes on with a chain that was too long for one command.

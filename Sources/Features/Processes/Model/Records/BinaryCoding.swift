@@ -8,7 +8,7 @@ extension Transfer: PackedValue {
         case .signal(let signal): signal.variables.heldBytes
         case .setting(let change): change.contentBytes
         case .slots(let content): content.heldBytes
-        case .deletion, .messageTaken, .groups, .batch: 0
+        case .deletion, .messageTaken, .groups, .batch, .report, .cancellation, .quarantinedStart: 0
         }
     }
 
@@ -49,6 +49,13 @@ extension Transfer: PackedValue {
         case .batch(let content):
             writer.write(UInt8(8))
             content.write(to: &writer)
+        case .report(let report):
+            writer.write(UInt8(10))
+            report.write(to: &writer)
+        case .cancellation(let instance): writer.writeStep(11, instance)
+        case .quarantinedStart(let definition, let eventID):
+            writer.writeStep(12, definition)
+            writer.write(eventID)
         }
     }
 
@@ -71,6 +78,9 @@ extension Transfer: PackedValue {
         case 7: self = .groups(try GroupCounts(from: &reader), follows: try reader.int64())
         case 8: self = .batch(try BatchTransfer(from: &reader))
         case 9: self = .slots(try SlotTransfer(from: &reader))
+        case 10: self = .report(try RunReport(from: &reader))
+        case 11: self = .cancellation(try reader.key())
+        case 12: self = .quarantinedStart(definition: try reader.key(), eventID: try reader.string())
         case 61: self = .setting(try SettingChanged(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }

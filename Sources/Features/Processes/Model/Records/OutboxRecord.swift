@@ -68,6 +68,12 @@ package enum Transfer: Hashable, Sendable {
     case setting(SettingChanged)
     /// Something about a batch operation whose items are in several groups.
     case batch(BatchTransfer)
+    /// For the first group of instances: what has become of a run.
+    case report(RunReport)
+    /// A later run takes the place of this instance.
+    case cancellation(Key)
+    /// For the first group of instances: an instance of this start event has crashed the server.
+    case quarantinedStart(definition: Key, eventID: String)
 }
 
 extension Transfer {
@@ -77,6 +83,7 @@ extension Transfer {
         case .files(let files, _) where files.contains(where: { $0.kind != nil || $0.imports != nil }): 2
         case .definitions(let definitions, _) where definitions.contains(where: { $0.hasStartForm != nil }): 2
         case .batch(.details), .batch(.turn), .batch(.turnEnded), .batch(.counts): 2
+        case .slots(.change(.start, _)), .slots(.bounce(.start, _)), .report, .cancellation, .quarantinedStart: 2
         default: .first
         }
     }

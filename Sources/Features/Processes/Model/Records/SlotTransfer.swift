@@ -34,6 +34,8 @@ package enum SlotChange: Hashable, Sendable {
     case returned(MessageDeliveryRecord)
     /// A row has joined a queue, or has left it.
     case queued(MessageDeliveryRecord, isThere: Bool)
+    /// An instance is to start in the slot's group.
+    case start(RemoteStart)
 
     var slot: Slot {
         switch self {
@@ -42,6 +44,7 @@ package enum SlotChange: Hashable, Sendable {
         case .waitsNoMore(_, let slot), .receipt(_, let slot): slot
         case .lock(let lock, _): lock.slot
         case .returned(let delivery), .queued(let delivery, _): delivery.slot
+        case .start(let start): start.slot
         }
     }
 
@@ -49,6 +52,7 @@ package enum SlotChange: Hashable, Sendable {
         switch self {
         case .message(let message): message.variables.heldBytes
         case .returned(let delivery), .queued(let delivery, _): delivery.variables.heldBytes
+        case .start(let start): start.creation.variables.heldBytes
         case .waits, .waitsNoMore, .lock, .receipt: 0
         }
     }
@@ -154,6 +158,7 @@ extension SlotChange: BinaryCodable {
         case .queued(let delivery, let isThere):
             writer.writeCase(6, delivery)
             writer.write(isThere)
+        case .start(let start): writer.writeCase(7, start)
         }
     }
 
@@ -166,7 +171,8 @@ extension SlotChange: BinaryCodable {
         case 4: self = .receipt(try RequestAnswered(from: &reader), try Slot(from: &reader))
         case 5: self = .returned(try MessageDeliveryRecord(from: &reader))
         case 6: self = .queued(try MessageDeliveryRecord(from: &reader), isThere: try reader.bool())
-        case let other: throw DecodingFailure("Expected a change of a slot of kind 0 to 6, but got \(other)")
+        case 7: self = .start(try RemoteStart(from: &reader))
+        case let other: throw DecodingFailure("Expected a change of a slot of kind 0 to 7, but got \(other)")
         }
     }
 }

@@ -151,6 +151,7 @@ package struct DeleteSchedule: ScheduleCommand {
             )
         }
         for run in try transaction.state.runs(RunRecord.identified, of: key) {
+            try schedule.forgetRemote(run)
             try transaction.emit(RunRemoved(run.key))
         }
         try schedule.removeWatch()

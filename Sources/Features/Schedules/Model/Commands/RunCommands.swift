@@ -100,7 +100,8 @@ package struct RunSchedule: ScheduleCommand {
         var run = schedule.run("manual-\(transaction.newKey())", cause: .manual, at: transaction.now)
         run.variables = variables
         run = try schedule.enqueue(run)
-        let instance = try schedule.start(run)
+        // It stays in this group, because the answer names its instance.
+        let instance = try schedule.start(run, as: schedule.order(for: run))
         try schedule.save()
         return .content(ScheduleAnswer(key: run.key, instance: instance))
     }

@@ -78,8 +78,10 @@ final class LiveSchedule {
         if progress.running < limit { return true }
         guard limit > 0, progress.running < RunLimits.most, continuesAfterFailure else { return false }
         let engine = try transaction.runtime(Scheduler.self).engine
-        let instances = try state.runs(RunRecord.running, of: row.key).compactMap(\.instanceKey)
-        let failed = try instances.filter { try engine.hasIncident($0, in: state) }
+        let failed = try state.runs(RunRecord.running, of: row.key).filter { run in
+            guard let instance = run.instanceKey else { return false }
+            return try remote(run)?.incidentAt != nil || engine.hasIncident(instance, in: state)
+        }
         return progress.running - Int64(failed.count) < limit
     }
 
@@ -141,7 +143,7 @@ final class LiveSchedule {
     private var canGoOn: Bool {
         get throws {
             guard progress.state != .paused, progress.queued > 0 else { return false }
-            return try progress.mustCancel || hasFewerRunning(than: row.limits.running)
+            return try progress.mustCancel ? !awaitsInstance : hasFewerRunning(than: row.limits.running)
         }
     }
 
@@ -152,7 +154,7 @@ final class LiveSchedule {
         guard try canGoOn, let run = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
         let mustCancel = progress.mustCancel
         progress.mustCancel = false
-        if let refusal { return try end(run, as: .failed, reason: String(refusal.unicodeScalars.prefix(500))) }
+        if let refusal { return try fail(run, because: refusal) }
         if mustCancel {
             for instance in try state.runs(RunRecord.running, of: row.key).compactMap(\.instanceKey) {
                 try withEngine { try $0.cancel(instance, in: transaction) }
@@ -160,17 +162,30 @@ final class LiveSchedule {
         }
         // The engine may have changed the queue.
         guard try canGoOn, let next = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
-        try start(next)
+        let order = try order(for: next)
+        if try transaction.runtime(Scheduler.self).engine.send(order, for: next.key, in: transaction) {
+            try transaction.emit(RunSaved(begin(next)))
+            try transaction.emit(RemoteRunSaved(RemoteRunRecord(key: next.key)))
+        } else {
+            try start(next, as: order)
+        }
     }
 
-    /// - Returns: the instance.
-    @discardableResult
-    func start(_ run: RunRecord) throws -> Key {
-        let order = try order(for: run)
+    /// Takes a run out of the queue.
+    private func begin(_ run: RunRecord) -> RunRecord {
         var run = run
         (run.state, run.startedAt, run.processID, run.variables) = (.running, now, row.processID, [])
         progress.queued -= 1
         progress.running += 1
+        return run
+    }
+
+    /// Starts the instance of a run in this group.
+    ///
+    /// - Returns: the instance.
+    @discardableResult
+    func start(_ run: RunRecord, as order: StartOrder) throws -> Key {
+        var run = begin(run)
         // What the instance does at once may trigger this schedule again, and must not find the run still waiting.
         if row.source != nil { try transaction.emit(RunSaved(run)) }
         let (instance, outcome) = try withEngine { try $0.start(order, in: transaction) }
@@ -180,10 +195,15 @@ final class LiveSchedule {
         return instance
     }
 
+    func fail(_ run: RunRecord, because refusal: String) throws {
+        try end(run, as: .failed, reason: String(refusal.unicodeScalars.prefix(500)))
+    }
+
     /// Ends a run that waits or runs.
     func end(_ run: RunRecord, as outcome: RunState, reason: String? = nil) throws {
         if run.state == .queued { progress.queued -= 1 } else { progress.running -= 1 }
         progress.over += 1
+        try forgetRemote(run)
         var run = run
         (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason ?? run.reason, now, [])
         try transaction.emit(RunSaved(run))
@@ -201,7 +221,7 @@ final class LiveSchedule {
         return value
     }
 
-    private func order(for run: RunRecord) throws -> StartOrder {
+    func order(for run: RunRecord) throws -> StartOrder {
         let definition = try ScheduleDefinition(row.definition)
         var variables = definition.variables
         let own = try? JSONParser.parse(run.variables, limits: JSONLimits(depth: JSONLimits.deepest))

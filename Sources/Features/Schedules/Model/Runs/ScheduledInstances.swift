@@ -23,16 +23,14 @@ struct ScheduledInstances: RunEngine {
         return try state.definition(processID: processID, version: version, tenantID: tenantID) != nil
     }
 
+    func send(_ order: StartOrder, for run: Key, in transaction: Transaction) throws -> Bool {
+        let creation = creation(order)
+        if let refusal = creation.sizeRefusal { throw refusal }
+        return try Engine.send(creation, forRun: run, in: transaction)
+    }
+
     func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState) {
-        let command = Command.createInstance(
-            .init(
-                definition: .processID(order.processID, version: order.version),
-                variables: VariableDocument(order.variables.map { .init(name: $0.name, value: $0.value) }),
-                tenantID: order.tenantID,
-                tags: [order.tag],
-                businessID: order.businessID
-            )
-        )
+        let command = Command.createInstance(creation(order))
         if let refusal = command.content.sizeRefusal { throw refusal }
         let answer = try command.content.execute(in: transaction, as: Self.request)
         guard let instance = answer?.createdInstance?.processInstanceKey else {
@@ -42,21 +40,28 @@ struct ScheduledInstances: RunEngine {
     }
 
     func cancel(_ instance: Key, in transaction: Transaction) throws {
+        if let group = instance.group, group != transaction.group {
+            return try Engine.cancel(instance, inGroup: group, from: transaction)
+        }
         _ = try Command.cancelInstance(instance).content.execute(in: transaction, as: Self.request)
     }
 
     func hasIncident(_ instance: Key, in state: any GroupState) throws -> Bool {
-        func isStopped(_ key: Key) throws -> Bool {
-            try state.rows(IncidentRecord.self).scan(IncidentRecord.process, [.key(key), .integer(0)], limit: 1)
-                .first != nil
-        }
-        if try isStopped(instance) { return true }
-        return try state.rows(ProcessInstanceRecord.self).scan(ProcessInstanceRecord.root, [.key(instance)])
-            .contains { try $0.state == .active && isStopped($0.key) }
+        try Engine.newestIncident(under: instance, in: state) != nil
     }
 
     func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws {
         try Engine.watchMessages(named: name, tenantID: tenantID, in: transaction)
+    }
+
+    private func creation(_ order: StartOrder) -> Command.CreateInstance {
+        Command.CreateInstance(
+            definition: .processID(order.processID, version: order.version),
+            variables: VariableDocument(order.variables.map { .init(name: $0.name, value: $0.value) }),
+            tenantID: order.tenantID,
+            tags: [order.tag],
+            businessID: order.businessID
+        )
     }
 
     private func state(of instance: Key, in transaction: Transaction) throws -> RunState {
@@ -69,8 +74,22 @@ struct ScheduledInstances: RunEngine {
 }
 
 extension ScheduledInstances: EngineObserver {
+    func follows(tags: [String]) -> Bool { tags.contains { $0.hasPrefix(StartOrder.tagPrefix) } }
+
+    func received(_ report: RunReport, in transaction: Transaction) throws {
+        switch report {
+        case .started(let run, let instance): try Scheduler.runStarted(run, as: instance, in: transaction)
+        case .refused(let run, let reason, let isQuarantined):
+            try Scheduler.runRefused(run, reason: reason, isQuarantined: isQuarantined, in: transaction)
+        case .incident(let instance, let time):
+            try Scheduler.incidentsChanged(of: instance, newest: time, in: transaction)
+        case .ended(let instance, let isCompleted):
+            try Scheduler.instanceEnded(instance, as: isCompleted ? .completed : .canceled, in: transaction)
+        }
+    }
+
     func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws {
-        guard tags.contains(where: { $0.hasPrefix(StartOrder.tagPrefix) }) else { return }
+        guard follows(tags: tags) else { return }
         try Scheduler.instanceEnded(key, as: state(of: key, in: transaction), in: transaction)
     }
 

@@ -1,0 +1,175 @@
+import BPMNModel
+package import Identifiers
+import Records
+
+/// Timers, signals and schedules fire in the first group of instances, which sends each start to a slot. Slots follow
+/// added and drained groups, so the instances do too (`docs/internals/groups.md`).
+extension Engine {
+    /// Sends the start of a run to the slot of its business id. The observer gets reports on it.
+    ///
+    /// - Returns: false if the instance has to be created in this group; then nothing was written.
+    /// - Throws: a rejection if the process is not deployed.
+    package static func send(
+        _ creation: Command.CreateInstance,
+        forRun run: Key,
+        in transaction: Transaction
+    ) throws -> Bool {
+        let execution = try Execution(transaction)
+        guard try execution.spreadsStarts else { return false }
+        var start = RemoteStart(key: run, creation: creation)
+        let definition = try execution.wantedDefinition(creation.definition, tenantID: creation.tenantID)
+        start.creation.definition = .key(definition.key)
+        return try execution.send(start)
+    }
+
+    /// Has another group cancel one of its instances, unless that has ended by then.
+    package static func cancel(_ instance: Key, inGroup group: GroupID, from transaction: Transaction) throws {
+        try Execution(transaction).tell(group, .cancellation(instance))
+    }
+
+    /// When the newest open incident was raised in a root instance or in one that it has called.
+    package static func newestIncident(under root: Key, in state: any GroupState) throws -> GroupTime? {
+        let called = try state.rows(ProcessInstanceRecord.self).scan(ProcessInstanceRecord.root, [.key(root)])
+        let times = try ([root] + called.filter { $0.state == .active }.map(\.key)).compactMap { key in
+            try state.rows(IncidentRecord.self)
+                .scan(IncidentRecord.process, [.key(key), .integer(0)], isReversed: true, limit: 1).first?.createdAt
+        }
+        return times.max()
+    }
+}
+
+extension Execution {
+    /// Nobody waits for an answer.
+    private static let nobody = RequestID.gateway(GatewayID(.local, incarnation: 0), sequence: 0)
+
+    // MARK: In the first group
+
+    fileprivate var spreadsStarts: Bool { get throws { try transaction.featureLevel >= 2 && hasSlots() } }
+
+    fileprivate func send(_ start: RemoteStart) throws -> Bool {
+        // Other groups have only the definitions that come from group 0.
+        try start.definitionKey.group == EngineGroups.cluster && sendToSlot(.start(start))
+    }
+
+    /// Creates an instance at a start event that has fired, here or in another group.
+    ///
+    /// - Parameter origin: who pays for it if it stays here.
+    func startAnywhere(_ definition: Key, at eventID: String, variables: VariableDocument, origin: Key? = nil) throws {
+        if try spreadsStarts {
+            let tenantID = try process(definition).definition.tenantID
+            let creation = Command.CreateInstance(
+                definition: .key(definition),
+                variables: variables,
+                tenantID: tenantID
+            )
+            if try send(RemoteStart(key: newKey(), creation: creation, eventID: eventID)) { return }
+        }
+        try startHere(definition, at: eventID, variables: variables, origin: origin)
+    }
+
+    /// Creates an instance at a signal's start event. One that may throw a signal itself stays here: an endless chain
+    /// of signals is stopped by the budget of its first instance, and budgets do not reach across groups.
+    func start(_ subscription: SignalSubscriptionRecord, variables: VariableDocument, origin: Key?) throws {
+        let (definition, eventID) = (subscription.definitionKey, subscription.elementID)
+        if try spreadsStarts, try !process(definition).model.elements.contains(where: \.mayThrowSignal) {
+            try startAnywhere(definition, at: eventID, variables: variables, origin: origin)
+        } else {
+            try startHere(definition, at: eventID, variables: variables, origin: origin)
+        }
+    }
+
+    private func startHere(_ definition: Key, at eventID: String, variables: VariableDocument, origin: Key?) throws {
+        _ = try createInstance(
+            of: definition,
+            startElementID: eventID,
+            variables: variables,
+            correlationKey: nil,
+            origin: origin
+        )
+    }
+
+    /// Stops the timer of a start event whose instance has crashed the server in another group.
+    func quarantineStart(at eventID: String, of definition: Key, startedIn source: GroupID) throws {
+        for timer in try state.startTimers(definitionKey: definition) where timer.elementID.hasSameBytes(as: eventID) {
+            try quarantine(.startTimer(timer.key), reason: Self.crashReason(in: source), mark: .none)
+        }
+    }
+
+    private static func crashReason(in group: GroupID) -> String {
+        "its start in group \(group) was quarantined; 'thalweg quarantine list' shows why"
+    }
+
+    // MARK: In the group of the slot
+
+    /// False for a start that has overtaken the deployment of its definition.
+    func hasDefinition(for change: SlotChange) throws -> Bool {
+        guard case .start(let start) = change else { return true }
+        return try state.definition(start.definitionKey) != nil
+    }
+
+    /// - Parameter mayAct: false if this has crashed the server before.
+    func take(_ start: RemoteStart, mayAct: Bool) throws {
+        if let eventID = start.eventID {
+            let definition = start.definitionKey
+            if mayAct {
+                return try startHere(definition, at: eventID, variables: start.creation.variables, origin: nil)
+            }
+            if group == EngineGroups.instances {
+                return try quarantineStart(at: eventID, of: definition, startedIn: group)
+            }
+            return try tell(EngineGroups.instances, .quarantinedStart(definition: definition, eventID: eventID))
+        }
+        if let reason = mayAct ? start.refusal : Self.crashReason(in: group) {
+            return try report(.refused(run: start.key, reason: reason, isQuarantined: !mayAct))
+        }
+        guard let created = try process(start.creation, request: Self.nobody)?.createdInstance else {
+            throw ExecutionFault("Expected an instance for run \(start.key), but got another answer")
+        }
+        // Its steps are still to come, so this precedes the reports on its incidents and its end.
+        try report(.started(run: start.key, instance: created.processInstanceKey))
+    }
+
+    /// Tells the observer that a root instance has ended.
+    func reportEnd(of instance: ProcessInstanceRecord) throws {
+        guard group != EngineGroups.instances else {
+            try environment.observer?.instanceEnded(instance.key, tags: instance.tags, in: transaction)
+            return
+        }
+        guard isReported(instance) else { return }
+        let isCompleted = try state.processInstance(instance.key)?.state == .completed
+        try report(.ended(instance: instance.key, isCompleted: isCompleted))
+    }
+
+    /// Reports once on each run that this command has raised or resolved incidents in.
+    func reportIncidents() throws {
+        guard group != EngineGroups.instances else { return }
+        var seen = Set<Key>()
+        for event in transaction.events {
+            guard let key = event.as(IncidentCreated.self)?.row.key ?? event.as(IncidentResolved.self)?.key,
+                let owner = try state.incident(key).flatMap({ try state.processInstance($0.processInstanceKey) }),
+                seen.insert(owner.rootInstanceKey).inserted,
+                let root = try state.processInstance(owner.rootInstanceKey), root.state == .active, isReported(root)
+            else { continue }
+            try report(.incident(instance: root.key, raisedAt: try Engine.newestIncident(under: root.key, in: state)))
+        }
+    }
+
+    private func isReported(_ instance: ProcessInstanceRecord) -> Bool {
+        transaction.featureLevel >= 2 && environment.observer?.follows(tags: instance.tags) ?? false
+    }
+
+    /// A start may have come back to the first group with its slot.
+    private func report(_ report: RunReport) throws {
+        guard group == EngineGroups.instances else { return try tell(EngineGroups.instances, .report(report)) }
+        try environment.observer?.received(report, in: transaction)
+    }
+}
+
+extension Element {
+    /// Whether it throws a signal, or starts a process that might.
+    fileprivate var mayThrowSignal: Bool {
+        if kind == .callActivity || isServiceNode { return true }
+        let thrown = (kind.traits.role == .throwing ? event?.parts ?? [] : []) + (loop?.events.map(\.event) ?? [])
+        return thrown.flatMap(\.parts).contains { if case .signal = $0 { true } else { false } }
+    }
+}

@@ -1,0 +1,91 @@
+package import Identifiers
+package import Records
+
+/// An instance that the first group of instances has another group start (`docs/internals/groups.md`).
+package struct RemoteStart: Hashable, Sendable {
+    /// Of the run that it is for. A start event uses a new key.
+    var key = Key(0)
+    /// Names its definition by key, so that the version is the one that was the latest when it fired.
+    var creation = Command.CreateInstance.blank
+    /// The start event that has fired; nil for a run, which begins at the none start event and is reported on.
+    var eventID: String?
+    /// Why the receiver rejected it a moment ago. That is reported in place of the start.
+    var refusal: String?
+
+    var slot: Slot { creation.slot ?? Slot(of: "\(key)", tenantID: creation.tenantID) }
+
+    var definitionKey: Key {
+        if case .key(let key) = creation.definition { key } else { Key(0) }
+    }
+}
+
+extension RemoteStart: FieldCoded {
+    package static let blank = RemoteStart()
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("key", &key)
+        try creation.fields(&visitor)
+        try visitor.field("startEventId", &eventID)
+        try visitor.field("refusal", &refusal)
+    }
+}
+
+/// What the first group of instances learns about a run that it has sent away.
+package enum RunReport: Hashable, Sendable {
+    case started(run: Key, instance: Key)
+    /// `isQuarantined` says that the attempt crashed the server, as the next one probably would.
+    case refused(run: Key, reason: String, isQuarantined: Bool)
+    /// When the newest open incident in or below the instance was raised; nil if none is left.
+    case incident(instance: Key, raisedAt: GroupTime?)
+    case ended(instance: Key, isCompleted: Bool)
+}
+
+extension RunReport: BinaryCodable {
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .started(let run, let instance):
+            writer.writeStep(0, run)
+            writer.write(instance)
+        case .refused(let run, let reason, let isQuarantined):
+            writer.writeStep(1, run)
+            writer.write(reason)
+            writer.write(isQuarantined)
+        case .incident(let instance, let time):
+            writer.writeStep(2, instance)
+            writer.write(time != nil)
+            if let time { writer.write(time) }
+        case .ended(let instance, let isCompleted):
+            writer.writeStep(3, instance)
+            writer.write(isCompleted)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        let (kind, key) = (try reader.byte(), try reader.key())
+        switch kind {
+        case 0: self = .started(run: key, instance: try reader.key())
+        case 1: self = .refused(run: key, reason: try reader.string(), isQuarantined: try reader.bool())
+        case 2: self = .incident(instance: key, raisedAt: try reader.bool() ? reader.groupTime() : nil)
+        case 3: self = .ended(instance: key, isCompleted: try reader.bool())
+        default: throw DecodingFailure("Expected a report on a run of kind 0 to 3, but got \(kind)")
+        }
+    }
+}
+
+extension Transfer {
+    /// What is taken in its place after a rejection, if it starts a run. It would hold up all later transfers.
+    func refused(because reason: String) -> Transfer? {
+        func refused(_ start: RemoteStart) -> SlotChange? {
+            guard start.eventID == nil, start.refusal == nil else { return nil }
+            var start = start
+            start.refusal = reason
+            return .start(start)
+        }
+        switch self {
+        case .slots(.change(.start(let start), let epoch)):
+            return refused(start).map { .slots(.change($0, epoch: epoch)) }
+        case .slots(.bounce(.start(let start), let run)): return refused(start).map { .slots(.bounce($0, run)) }
+        default: return nil
+        }
+    }
+}
