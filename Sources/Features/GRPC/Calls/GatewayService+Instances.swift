@@ -1,4 +1,3 @@
-import GRPCCore
 import GRPCMessages
 import JSON
 import NIOHTTP1
@@ -6,20 +5,20 @@ import SwiftProtobuf
 
 /// The calls about process instances.
 extension GatewayService {
-    func createProcessInstance(request: ZeebeCreateRequest, context: ServerContext) async throws -> ZeebeInstance {
-        let answer = try await context.call.send(.POST, "/v2/process-instances") { try Self.write(request, to: &$0) }
-        return Self.instance(try answer.json())
+    func createProcessInstance(request: ZeebeCreateRequest, call: GRPCCall) async throws -> ZeebeInstance {
+        let answer = try await call.send(.POST, "/v2/process-instances") { try Self.write(request, to: &$0) }
+        return Self.instance(try answer.object())
     }
 
-    func createProcessInstanceWithResult(request: ZeebeAwaitRequest, context: ServerContext) async throws
+    func createProcessInstanceWithResult(request: ZeebeAwaitRequest, call: GRPCCall) async throws
         -> ZeebeInstanceResult
     {
-        let answer = try await context.call.send(.POST, "/v2/process-instances") { body in
+        let answer = try await call.send(.POST, "/v2/process-instances") { body in
             try Self.write(request.request, to: &body)
             body.member("awaitCompletion", true)
             body.member("requestTimeout", max(0, request.requestTimeout))
             body.texts("fetchVariables", request.fetchVariables)
-        }.json()
+        }.object()
         let instance = Self.instance(answer)
         var result = ZeebeInstanceResult()
         result.processDefinitionKey = instance.processDefinitionKey
@@ -51,26 +50,26 @@ extension GatewayService {
         }
     }
 
-    private static func instance(_ answer: JSONValue) -> ZeebeInstance {
+    private static func instance(_ answer: RouteObject) -> ZeebeInstance {
         var instance = ZeebeInstance()
         instance.processDefinitionKey = answer.key("processDefinitionKey")
         instance.processDefinitionID = answer.text("processDefinitionId")
         instance.version = answer.number("processDefinitionVersion")
         instance.processInstanceKey = answer.key("processInstanceKey")
         instance.tenantID = answer.text("tenantId")
-        instance.tags = answer.list("tags").compactMap(\.stringValue)
+        instance.tags = answer.texts("tags")
         instance.businessID = answer.text("businessId")
         return instance
     }
 
-    func cancelProcessInstance(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.POST, "/v2/process-instances/\(request.key)/cancellation")
+    func cancelProcessInstance(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.POST, "/v2/process-instances/\(request.key)/cancellation")
         return ZeebeEmpty()
     }
 
-    func modifyProcessInstance(request: ZeebeModifyRequest, context: ServerContext) async throws -> ZeebeEmpty {
+    func modifyProcessInstance(request: ZeebeModifyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
         try request.refuseUnknownFields(of: "The modification")
-        try await context.call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/modification") { body in
+        try await call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/modification") { body in
             try body.objects("activateInstructions", request.activateInstructions) { body, activation in
                 body.text("elementId", activation.elementID)
                 body.key("ancestorElementInstanceKey", activation.ancestorElementInstanceKey)
@@ -81,14 +80,15 @@ extension GatewayService {
             }
             try body.objects("terminateInstructions", request.terminateInstructions) { body, termination in
                 try termination.refuseUnknownFields(of: "The modification")
-                body.key("elementInstanceKey", termination.key)
+                body.key("elementInstanceKey", termination.elementInstanceKey)
+                body.text("elementId", termination.elementID)
             }
         }
         return ZeebeEmpty()
     }
 
-    func migrateProcessInstance(request: ZeebeMigrateRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/migration") { body in
+    func migrateProcessInstance(request: ZeebeMigrateRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/migration") { body in
             body.key("targetProcessDefinitionKey", request.plan.targetProcessDefinitionKey)
             body.objects("mappingInstructions", request.plan.mappingInstructions) { body, mapping in
                 body.text("sourceElementId", mapping.sourceElementID)
@@ -98,16 +98,16 @@ extension GatewayService {
         return ZeebeEmpty()
     }
 
-    func setVariables(request: ZeebeSetVariablesRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.PUT, "/v2/element-instances/\(request.elementInstanceKey)/variables") { body in
+    func setVariables(request: ZeebeSetVariablesRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.PUT, "/v2/element-instances/\(request.elementInstanceKey)/variables") { body in
             body.member("local", request.local)
             try body.variables(request.variables)
         }
         return ZeebeEmpty()
     }
 
-    func resolveIncident(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.POST, "/v2/incidents/\(request.key)/resolution")
+    func resolveIncident(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.POST, "/v2/incidents/\(request.key)/resolution")
         return ZeebeEmpty()
     }
 }

@@ -1,39 +1,6 @@
-import GRPCCore
 import HTTPAPI
 import JSON
 import SwiftProtobuf
-
-/// The body of a route's response.
-struct RouteAnswer {
-    let bytes: [UInt8]
-
-    func json() throws -> JSONValue {
-        try JSONParser.parse(self.bytes, limits: JSONLimits(depth: JSONLimits.deepest))
-    }
-
-    /// A message whose fields have the names of the JSON members.
-    func decoded<Response: Message>() throws -> Response {
-        var options = JSONDecodingOptions()
-        options.ignoreUnknownFields = true
-        return try Response(jsonUTF8Bytes: self.bytes, options: options)
-    }
-}
-
-/// Members of a route's response, with the defaults of protobuf.
-extension JSONValue {
-    func text(_ name: String) -> String { self.objectValue?[name]?.stringValue ?? "" }
-    func key(_ name: String) -> Int64 { Int64(self.text(name)) ?? 0 }
-    func list(_ name: String) -> [JSONValue] { self.objectValue?[name]?.arrayValue ?? [] }
-
-    func number<Number: FixedWidthInteger>(_ name: String) -> Number {
-        Number(clamping: self.objectValue?[name]?.int64Value ?? 0)
-    }
-
-    /// An object as JSON text, which is how the protocol carries variables and headers.
-    func document(_ name: String) -> String {
-        self.objectValue?[name].map { String(decoding: $0.serialized(), as: UTF8.self) } ?? "{}"
-    }
-}
 
 /// Members of a route's request. Protobuf cannot tell an unset field from an empty one, so both are left out.
 extension JSONWriter {
@@ -57,7 +24,7 @@ extension JSONWriter {
         do {
             try JSONScanner.validate(bytes)
         } catch {
-            throw RPCError(code: .invalidArgument, message: "The variables are not valid JSON: \(error)")
+            throw GRPCStatus(code: .invalidArgument, message: "The variables are not valid JSON: \(error)")
         }
         self.key("variables")
         self.raw(bytes)
@@ -89,6 +56,6 @@ extension Message {
     func refuseUnknownFields(of what: String) throws {
         guard self.unknownFields != UnknownStorage() else { return }
         let message = "\(what) has fields that are not supported over gRPC. Use the REST API for it"
-        throw RPCError(code: .unimplemented, message: message)
+        throw GRPCStatus(code: .unimplemented, message: message)
     }
 }

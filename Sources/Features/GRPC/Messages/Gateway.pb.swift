@@ -13,6 +13,8 @@
 ///
 /// Responses are read from the JSON of the REST route that does the work, so their fields have its names.
 /// `operationReference` is left out, since it has no effect.
+///
+/// pyzeebe lacks the fields of `Job` from 15 on, `JobResult` and `Termination.element_id`, so no client confirms them.
 
 #if canImport(FoundationEssentials)
 package import FoundationEssentials
@@ -109,42 +111,297 @@ package nonisolated struct ZeebeJobs: Sendable {
   package init() {}
 }
 
-package nonisolated struct ZeebeJob: Sendable {
+package nonisolated struct ZeebeJob: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var key: Int64 = 0
+  package var key: Int64 {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
 
-  package var type: String = String()
+  package var type: String {
+    get {_storage._type}
+    set {_uniqueStorage()._type = newValue}
+  }
 
-  package var processInstanceKey: Int64 = 0
+  package var processInstanceKey: Int64 {
+    get {_storage._processInstanceKey}
+    set {_uniqueStorage()._processInstanceKey = newValue}
+  }
 
-  package var processDefinitionID: String = String()
+  package var processDefinitionID: String {
+    get {_storage._processDefinitionID}
+    set {_uniqueStorage()._processDefinitionID = newValue}
+  }
 
-  package var processDefinitionVersion: Int32 = 0
+  package var processDefinitionVersion: Int32 {
+    get {_storage._processDefinitionVersion}
+    set {_uniqueStorage()._processDefinitionVersion = newValue}
+  }
 
-  package var processDefinitionKey: Int64 = 0
+  package var processDefinitionKey: Int64 {
+    get {_storage._processDefinitionKey}
+    set {_uniqueStorage()._processDefinitionKey = newValue}
+  }
 
-  package var elementID: String = String()
+  package var elementID: String {
+    get {_storage._elementID}
+    set {_uniqueStorage()._elementID = newValue}
+  }
 
-  package var elementInstanceKey: Int64 = 0
+  package var elementInstanceKey: Int64 {
+    get {_storage._elementInstanceKey}
+    set {_uniqueStorage()._elementInstanceKey = newValue}
+  }
 
-  package var customHeaders: String = String()
+  package var customHeaders: String {
+    get {_storage._customHeaders}
+    set {_uniqueStorage()._customHeaders = newValue}
+  }
 
-  package var worker: String = String()
+  package var worker: String {
+    get {_storage._worker}
+    set {_uniqueStorage()._worker = newValue}
+  }
 
-  package var retries: Int32 = 0
+  package var retries: Int32 {
+    get {_storage._retries}
+    set {_uniqueStorage()._retries = newValue}
+  }
 
-  package var deadline: Int64 = 0
+  package var deadline: Int64 {
+    get {_storage._deadline}
+    set {_uniqueStorage()._deadline = newValue}
+  }
 
-  package var variables: String = String()
+  package var variables: String {
+    get {_storage._variables}
+    set {_uniqueStorage()._variables = newValue}
+  }
 
-  package var tenantID: String = String()
+  package var tenantID: String {
+    get {_storage._tenantID}
+    set {_uniqueStorage()._tenantID = newValue}
+  }
+
+  package var userTask: ZeebeJob.UserTask {
+    get {_storage._userTask ?? ZeebeJob.UserTask()}
+    set {_uniqueStorage()._userTask = newValue}
+  }
+  /// Returns true if `userTask` has been explicitly set.
+  package var hasUserTask: Bool {_storage._userTask != nil}
+  /// Clears the value of `userTask`. Subsequent reads from it will return its default value.
+  package mutating func clearUserTask() {_uniqueStorage()._userTask = nil}
+
+  package var kind: ZeebeJob.Kind {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
+
+  package var listenerEventType: ZeebeJob.ListenerEvent {
+    get {_storage._listenerEventType}
+    set {_uniqueStorage()._listenerEventType = newValue}
+  }
+
+  package var tags: [String] {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
+  package nonisolated enum Kind: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case bpmnElement // = 0
+    case executionListener // = 1
+    case taskListener // = 2
+    case adHocSubProcess // = 3
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .bpmnElement
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .bpmnElement
+      case 1: self = .executionListener
+      case 2: self = .taskListener
+      case 3: self = .adHocSubProcess
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .bpmnElement: return 0
+      case .executionListener: return 1
+      case .taskListener: return 2
+      case .adHocSubProcess: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [ZeebeJob.Kind] = [
+      .bpmnElement,
+      .executionListener,
+      .taskListener,
+      .adHocSubProcess,
+    ]
+
+  }
+
+  package nonisolated enum ListenerEvent: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case assigning // = 0
+    case canceling // = 1
+    case completing // = 2
+    case creating // = 3
+    case end // = 4
+    case start // = 5
+    case unspecified // = 6
+    case updating // = 7
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .assigning
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .assigning
+      case 1: self = .canceling
+      case 2: self = .completing
+      case 3: self = .creating
+      case 4: self = .end
+      case 5: self = .start
+      case 6: self = .unspecified
+      case 7: self = .updating
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .assigning: return 0
+      case .canceling: return 1
+      case .completing: return 2
+      case .creating: return 3
+      case .end: return 4
+      case .start: return 5
+      case .unspecified: return 6
+      case .updating: return 7
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [ZeebeJob.ListenerEvent] = [
+      .assigning,
+      .canceling,
+      .completing,
+      .creating,
+      .end,
+      .start,
+      .unspecified,
+      .updating,
+    ]
+
+  }
+
+  package nonisolated struct UserTask: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var action: String {
+      get {_action ?? String()}
+      set {_action = newValue}
+    }
+    /// Returns true if `action` has been explicitly set.
+    package var hasAction: Bool {self._action != nil}
+    /// Clears the value of `action`. Subsequent reads from it will return its default value.
+    package mutating func clearAction() {self._action = nil}
+
+    package var assignee: String {
+      get {_assignee ?? String()}
+      set {_assignee = newValue}
+    }
+    /// Returns true if `assignee` has been explicitly set.
+    package var hasAssignee: Bool {self._assignee != nil}
+    /// Clears the value of `assignee`. Subsequent reads from it will return its default value.
+    package mutating func clearAssignee() {self._assignee = nil}
+
+    package var candidateGroups: [String] = []
+
+    package var candidateUsers: [String] = []
+
+    package var changedAttributes: [String] = []
+
+    package var dueDate: String {
+      get {_dueDate ?? String()}
+      set {_dueDate = newValue}
+    }
+    /// Returns true if `dueDate` has been explicitly set.
+    package var hasDueDate: Bool {self._dueDate != nil}
+    /// Clears the value of `dueDate`. Subsequent reads from it will return its default value.
+    package mutating func clearDueDate() {self._dueDate = nil}
+
+    package var followUpDate: String {
+      get {_followUpDate ?? String()}
+      set {_followUpDate = newValue}
+    }
+    /// Returns true if `followUpDate` has been explicitly set.
+    package var hasFollowUpDate: Bool {self._followUpDate != nil}
+    /// Clears the value of `followUpDate`. Subsequent reads from it will return its default value.
+    package mutating func clearFollowUpDate() {self._followUpDate = nil}
+
+    package var formKey: String {
+      get {_formKey ?? String()}
+      set {_formKey = newValue}
+    }
+    /// Returns true if `formKey` has been explicitly set.
+    package var hasFormKey: Bool {self._formKey != nil}
+    /// Clears the value of `formKey`. Subsequent reads from it will return its default value.
+    package mutating func clearFormKey() {self._formKey = nil}
+
+    package var priority: Int32 {
+      get {_priority ?? 0}
+      set {_priority = newValue}
+    }
+    /// Returns true if `priority` has been explicitly set.
+    package var hasPriority: Bool {self._priority != nil}
+    /// Clears the value of `priority`. Subsequent reads from it will return its default value.
+    package mutating func clearPriority() {self._priority = nil}
+
+    package var userTaskKey: Int64 {
+      get {_userTaskKey ?? 0}
+      set {_userTaskKey = newValue}
+    }
+    /// Returns true if `userTaskKey` has been explicitly set.
+    package var hasUserTaskKey: Bool {self._userTaskKey != nil}
+    /// Clears the value of `userTaskKey`. Subsequent reads from it will return its default value.
+    package mutating func clearUserTaskKey() {self._userTaskKey = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _action: String? = nil
+    fileprivate var _assignee: String? = nil
+    fileprivate var _dueDate: String? = nil
+    fileprivate var _followUpDate: String? = nil
+    fileprivate var _formKey: String? = nil
+    fileprivate var _priority: Int32? = nil
+    fileprivate var _userTaskKey: Int64? = nil
+  }
+
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct ZeebeCompleteJobRequest: Sendable {
@@ -193,6 +450,10 @@ package nonisolated struct ZeebeJobResult: Sendable {
   package var type: String = String()
 
   package var activateElements: [ZeebeJobResult.Element] = []
+
+  package var isCompletionConditionFulfilled: Bool = false
+
+  package var isCancelRemainingInstances: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -509,7 +770,7 @@ package nonisolated struct ZeebeModifyRequest: Sendable {
 
   package var activateInstructions: [ZeebeModifyRequest.Activation] = []
 
-  package var terminateInstructions: [ZeebeKeyRequest] = []
+  package var terminateInstructions: [ZeebeModifyRequest.Termination] = []
 
   /// Declared so that it does not count as an unknown instruction.
   package var operationReference: UInt64 = 0
@@ -526,6 +787,20 @@ package nonisolated struct ZeebeModifyRequest: Sendable {
     package var ancestorElementInstanceKey: Int64 = 0
 
     package var variableInstructions: [ZeebeModifyRequest.Variables] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct Termination: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var elementInstanceKey: Int64 = 0
+
+    package var elementID: String = String()
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1376,7 +1651,204 @@ nonisolated extension ZeebeJobs: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension ZeebeJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Job"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}type\0\u{3}process_instance_key\0\u{3}process_definition_id\0\u{3}process_definition_version\0\u{3}process_definition_key\0\u{3}element_id\0\u{3}element_instance_key\0\u{3}custom_headers\0\u{1}worker\0\u{1}retries\0\u{1}deadline\0\u{1}variables\0\u{3}tenant_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}type\0\u{3}process_instance_key\0\u{3}process_definition_id\0\u{3}process_definition_version\0\u{3}process_definition_key\0\u{3}element_id\0\u{3}element_instance_key\0\u{3}custom_headers\0\u{1}worker\0\u{1}retries\0\u{1}deadline\0\u{1}variables\0\u{3}tenant_id\0\u{3}user_task\0\u{1}kind\0\u{3}listener_event_type\0\u{1}tags\0")
+
+  fileprivate class _StorageClass {
+    var _key: Int64 = 0
+    var _type: String = String()
+    var _processInstanceKey: Int64 = 0
+    var _processDefinitionID: String = String()
+    var _processDefinitionVersion: Int32 = 0
+    var _processDefinitionKey: Int64 = 0
+    var _elementID: String = String()
+    var _elementInstanceKey: Int64 = 0
+    var _customHeaders: String = String()
+    var _worker: String = String()
+    var _retries: Int32 = 0
+    var _deadline: Int64 = 0
+    var _variables: String = String()
+    var _tenantID: String = String()
+    var _userTask: ZeebeJob.UserTask? = nil
+    var _kind: ZeebeJob.Kind = .bpmnElement
+    var _listenerEventType: ZeebeJob.ListenerEvent = .assigning
+    var _tags: [String] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _key = source._key
+      _type = source._type
+      _processInstanceKey = source._processInstanceKey
+      _processDefinitionID = source._processDefinitionID
+      _processDefinitionVersion = source._processDefinitionVersion
+      _processDefinitionKey = source._processDefinitionKey
+      _elementID = source._elementID
+      _elementInstanceKey = source._elementInstanceKey
+      _customHeaders = source._customHeaders
+      _worker = source._worker
+      _retries = source._retries
+      _deadline = source._deadline
+      _variables = source._variables
+      _tenantID = source._tenantID
+      _userTask = source._userTask
+      _kind = source._kind
+      _listenerEventType = source._listenerEventType
+      _tags = source._tags
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularInt64Field(value: &_storage._key) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._type) }()
+        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._processInstanceKey) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._processDefinitionID) }()
+        case 5: try { try decoder.decodeSingularInt32Field(value: &_storage._processDefinitionVersion) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._processDefinitionKey) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._elementID) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._elementInstanceKey) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._customHeaders) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._worker) }()
+        case 11: try { try decoder.decodeSingularInt32Field(value: &_storage._retries) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._deadline) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._variables) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._tenantID) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._userTask) }()
+        case 16: try { try decoder.decodeSingularEnumField(value: &_storage._kind) }()
+        case 17: try { try decoder.decodeSingularEnumField(value: &_storage._listenerEventType) }()
+        case 18: try { try decoder.decodeRepeatedStringField(value: &_storage._tags) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._key != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._key, fieldNumber: 1)
+      }
+      if !_storage._type.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._type, fieldNumber: 2)
+      }
+      if _storage._processInstanceKey != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._processInstanceKey, fieldNumber: 3)
+      }
+      if !_storage._processDefinitionID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._processDefinitionID, fieldNumber: 4)
+      }
+      if _storage._processDefinitionVersion != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._processDefinitionVersion, fieldNumber: 5)
+      }
+      if _storage._processDefinitionKey != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._processDefinitionKey, fieldNumber: 6)
+      }
+      if !_storage._elementID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._elementID, fieldNumber: 7)
+      }
+      if _storage._elementInstanceKey != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._elementInstanceKey, fieldNumber: 8)
+      }
+      if !_storage._customHeaders.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._customHeaders, fieldNumber: 9)
+      }
+      if !_storage._worker.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._worker, fieldNumber: 10)
+      }
+      if _storage._retries != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._retries, fieldNumber: 11)
+      }
+      if _storage._deadline != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._deadline, fieldNumber: 12)
+      }
+      if !_storage._variables.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._variables, fieldNumber: 13)
+      }
+      if !_storage._tenantID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._tenantID, fieldNumber: 14)
+      }
+      try { if let v = _storage._userTask {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      if _storage._kind != .bpmnElement {
+        try visitor.visitSingularEnumField(value: _storage._kind, fieldNumber: 16)
+      }
+      if _storage._listenerEventType != .assigning {
+        try visitor.visitSingularEnumField(value: _storage._listenerEventType, fieldNumber: 17)
+      }
+      if !_storage._tags.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._tags, fieldNumber: 18)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ZeebeJob, rhs: ZeebeJob) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._type != rhs_storage._type {return false}
+        if _storage._processInstanceKey != rhs_storage._processInstanceKey {return false}
+        if _storage._processDefinitionID != rhs_storage._processDefinitionID {return false}
+        if _storage._processDefinitionVersion != rhs_storage._processDefinitionVersion {return false}
+        if _storage._processDefinitionKey != rhs_storage._processDefinitionKey {return false}
+        if _storage._elementID != rhs_storage._elementID {return false}
+        if _storage._elementInstanceKey != rhs_storage._elementInstanceKey {return false}
+        if _storage._customHeaders != rhs_storage._customHeaders {return false}
+        if _storage._worker != rhs_storage._worker {return false}
+        if _storage._retries != rhs_storage._retries {return false}
+        if _storage._deadline != rhs_storage._deadline {return false}
+        if _storage._variables != rhs_storage._variables {return false}
+        if _storage._tenantID != rhs_storage._tenantID {return false}
+        if _storage._userTask != rhs_storage._userTask {return false}
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._listenerEventType != rhs_storage._listenerEventType {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ZeebeJob.Kind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0BPMN_ELEMENT\0\u{1}EXECUTION_LISTENER\0\u{1}TASK_LISTENER\0\u{1}AD_HOC_SUB_PROCESS\0")
+}
+
+nonisolated extension ZeebeJob.ListenerEvent: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ASSIGNING\0\u{1}CANCELING\0\u{1}COMPLETING\0\u{1}CREATING\0\u{1}END\0\u{1}START\0\u{1}UNSPECIFIED\0\u{1}UPDATING\0")
+}
+
+nonisolated extension ZeebeJob.UserTask: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ZeebeJob.protoMessageName + ".UserTask"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}action\0\u{1}assignee\0\u{3}candidate_groups\0\u{3}candidate_users\0\u{3}changed_attributes\0\u{3}due_date\0\u{3}follow_up_date\0\u{3}form_key\0\u{1}priority\0\u{3}user_task_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1384,86 +1856,70 @@ nonisolated extension ZeebeJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularInt64Field(value: &self.key) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.type) }()
-      case 3: try { try decoder.decodeSingularInt64Field(value: &self.processInstanceKey) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.processDefinitionID) }()
-      case 5: try { try decoder.decodeSingularInt32Field(value: &self.processDefinitionVersion) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.processDefinitionKey) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.elementID) }()
-      case 8: try { try decoder.decodeSingularInt64Field(value: &self.elementInstanceKey) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.customHeaders) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.worker) }()
-      case 11: try { try decoder.decodeSingularInt32Field(value: &self.retries) }()
-      case 12: try { try decoder.decodeSingularInt64Field(value: &self.deadline) }()
-      case 13: try { try decoder.decodeSingularStringField(value: &self.variables) }()
-      case 14: try { try decoder.decodeSingularStringField(value: &self.tenantID) }()
+      case 1: try { try decoder.decodeSingularStringField(value: &self._action) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._assignee) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.candidateGroups) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.candidateUsers) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.changedAttributes) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self._dueDate) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self._followUpDate) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self._formKey) }()
+      case 9: try { try decoder.decodeSingularInt32Field(value: &self._priority) }()
+      case 10: try { try decoder.decodeSingularInt64Field(value: &self._userTaskKey) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.key != 0 {
-      try visitor.visitSingularInt64Field(value: self.key, fieldNumber: 1)
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._action {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._assignee {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    if !self.candidateGroups.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.candidateGroups, fieldNumber: 3)
     }
-    if !self.type.isEmpty {
-      try visitor.visitSingularStringField(value: self.type, fieldNumber: 2)
+    if !self.candidateUsers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.candidateUsers, fieldNumber: 4)
     }
-    if self.processInstanceKey != 0 {
-      try visitor.visitSingularInt64Field(value: self.processInstanceKey, fieldNumber: 3)
+    if !self.changedAttributes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.changedAttributes, fieldNumber: 5)
     }
-    if !self.processDefinitionID.isEmpty {
-      try visitor.visitSingularStringField(value: self.processDefinitionID, fieldNumber: 4)
-    }
-    if self.processDefinitionVersion != 0 {
-      try visitor.visitSingularInt32Field(value: self.processDefinitionVersion, fieldNumber: 5)
-    }
-    if self.processDefinitionKey != 0 {
-      try visitor.visitSingularInt64Field(value: self.processDefinitionKey, fieldNumber: 6)
-    }
-    if !self.elementID.isEmpty {
-      try visitor.visitSingularStringField(value: self.elementID, fieldNumber: 7)
-    }
-    if self.elementInstanceKey != 0 {
-      try visitor.visitSingularInt64Field(value: self.elementInstanceKey, fieldNumber: 8)
-    }
-    if !self.customHeaders.isEmpty {
-      try visitor.visitSingularStringField(value: self.customHeaders, fieldNumber: 9)
-    }
-    if !self.worker.isEmpty {
-      try visitor.visitSingularStringField(value: self.worker, fieldNumber: 10)
-    }
-    if self.retries != 0 {
-      try visitor.visitSingularInt32Field(value: self.retries, fieldNumber: 11)
-    }
-    if self.deadline != 0 {
-      try visitor.visitSingularInt64Field(value: self.deadline, fieldNumber: 12)
-    }
-    if !self.variables.isEmpty {
-      try visitor.visitSingularStringField(value: self.variables, fieldNumber: 13)
-    }
-    if !self.tenantID.isEmpty {
-      try visitor.visitSingularStringField(value: self.tenantID, fieldNumber: 14)
-    }
+    try { if let v = self._dueDate {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._followUpDate {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._formKey {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+    } }()
+    try { if let v = self._priority {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 9)
+    } }()
+    try { if let v = self._userTaskKey {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: ZeebeJob, rhs: ZeebeJob) -> Bool {
-    if lhs.key != rhs.key {return false}
-    if lhs.type != rhs.type {return false}
-    if lhs.processInstanceKey != rhs.processInstanceKey {return false}
-    if lhs.processDefinitionID != rhs.processDefinitionID {return false}
-    if lhs.processDefinitionVersion != rhs.processDefinitionVersion {return false}
-    if lhs.processDefinitionKey != rhs.processDefinitionKey {return false}
-    if lhs.elementID != rhs.elementID {return false}
-    if lhs.elementInstanceKey != rhs.elementInstanceKey {return false}
-    if lhs.customHeaders != rhs.customHeaders {return false}
-    if lhs.worker != rhs.worker {return false}
-    if lhs.retries != rhs.retries {return false}
-    if lhs.deadline != rhs.deadline {return false}
-    if lhs.variables != rhs.variables {return false}
-    if lhs.tenantID != rhs.tenantID {return false}
+  package static func ==(lhs: ZeebeJob.UserTask, rhs: ZeebeJob.UserTask) -> Bool {
+    if lhs._action != rhs._action {return false}
+    if lhs._assignee != rhs._assignee {return false}
+    if lhs.candidateGroups != rhs.candidateGroups {return false}
+    if lhs.candidateUsers != rhs.candidateUsers {return false}
+    if lhs.changedAttributes != rhs.changedAttributes {return false}
+    if lhs._dueDate != rhs._dueDate {return false}
+    if lhs._followUpDate != rhs._followUpDate {return false}
+    if lhs._formKey != rhs._formKey {return false}
+    if lhs._priority != rhs._priority {return false}
+    if lhs._userTaskKey != rhs._userTaskKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1515,7 +1971,7 @@ nonisolated extension ZeebeCompleteJobRequest: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension ZeebeJobResult: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobResult"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}denied\0\u{1}corrections\0\u{3}denied_reason\0\u{1}type\0\u{3}activate_elements\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}denied\0\u{1}corrections\0\u{3}denied_reason\0\u{1}type\0\u{3}activate_elements\0\u{3}is_completion_condition_fulfilled\0\u{3}is_cancel_remaining_instances\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1528,6 +1984,8 @@ nonisolated extension ZeebeJobResult: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 3: try { try decoder.decodeSingularStringField(value: &self.deniedReason) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.type) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.activateElements) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isCompletionConditionFulfilled) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isCancelRemainingInstances) }()
       default: break
       }
     }
@@ -1553,6 +2011,12 @@ nonisolated extension ZeebeJobResult: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.activateElements.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.activateElements, fieldNumber: 5)
     }
+    if self.isCompletionConditionFulfilled != false {
+      try visitor.visitSingularBoolField(value: self.isCompletionConditionFulfilled, fieldNumber: 6)
+    }
+    if self.isCancelRemainingInstances != false {
+      try visitor.visitSingularBoolField(value: self.isCancelRemainingInstances, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1562,6 +2026,8 @@ nonisolated extension ZeebeJobResult: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.deniedReason != rhs.deniedReason {return false}
     if lhs.type != rhs.type {return false}
     if lhs.activateElements != rhs.activateElements {return false}
+    if lhs.isCompletionConditionFulfilled != rhs.isCompletionConditionFulfilled {return false}
+    if lhs.isCancelRemainingInstances != rhs.isCancelRemainingInstances {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2239,6 +2705,41 @@ nonisolated extension ZeebeModifyRequest.Activation: SwiftProtobuf.Message, Swif
     if lhs.elementID != rhs.elementID {return false}
     if lhs.ancestorElementInstanceKey != rhs.ancestorElementInstanceKey {return false}
     if lhs.variableInstructions != rhs.variableInstructions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ZeebeModifyRequest.Termination: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ZeebeModifyRequest.protoMessageName + ".Termination"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}element_instance_key\0\u{3}element_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.elementInstanceKey) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.elementID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.elementInstanceKey != 0 {
+      try visitor.visitSingularInt64Field(value: self.elementInstanceKey, fieldNumber: 1)
+    }
+    if !self.elementID.isEmpty {
+      try visitor.visitSingularStringField(value: self.elementID, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ZeebeModifyRequest.Termination, rhs: ZeebeModifyRequest.Termination) -> Bool {
+    if lhs.elementInstanceKey != rhs.elementInstanceKey {return false}
+    if lhs.elementID != rhs.elementID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

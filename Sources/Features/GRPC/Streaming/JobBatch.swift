@@ -1,4 +1,3 @@
-import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
@@ -30,19 +29,19 @@ struct JobBatch {
             body.texts("tenantIds", request.tenantIds)
             body.member("withLease", true)
         }
-        self.jobs = try answer.json().list("jobs").map(Job.init)
+        self.jobs = try answer.items().map(Job.init)
         self.call = call
     }
 
     /// Writes the jobs, at least one at a time. Those that cannot be written are offered again.
-    func deliver(inPartsOf bytes: Int, _ write: (ArraySlice<Job>) async throws -> Void) async throws {
+    func deliver(inPartsOf bytes: Int, _ write: (ArraySlice<Job>, _ isLast: Bool) async throws -> Void) async throws {
         var rest = self.jobs[...]
         let room = self.call.stream.roomForAnswer()
         defer {
             self.call.stream.backend.giveBack(rest.map { ($0.message.key, $0.lease) })
             withExtendedLifetime(room) {}
         }
-        guard room.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw RPCError(Problem.noRoomForAnswer) }
+        guard room.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw GRPCStatus(Problem.noRoomForAnswer) }
         while !rest.isEmpty {
             try self.call.checkInterruption()
             var total = 0
@@ -51,14 +50,23 @@ struct JobBatch {
                 return total <= bytes
             }
             let part = rest.prefix(max(1, fitting.count))
-            try await write(part)
+            try await write(part, part.count == rest.count)
             rest = rest.dropFirst(part.count)
         }
     }
 }
 
 extension JobBatch.Job {
-    fileprivate init(_ job: JSONValue) {
+    private static let kinds: [String: ZeebeJob.Kind] = [
+        "EXECUTION_LISTENER": .executionListener, "TASK_LISTENER": .taskListener,
+        "AD_HOC_SUB_PROCESS": .adHocSubProcess,
+    ]
+    private static let events: [String: ZeebeJob.ListenerEvent] = [
+        "ASSIGNING": .assigning, "CANCELING": .canceling, "COMPLETING": .completing, "CREATING": .creating,
+        "END": .end, "START": .start, "UPDATING": .updating,
+    ]
+
+    fileprivate init(_ job: RouteObject) {
         self.lease = job.text("jobLeaseToken")
         self.message.key = job.key("jobKey")
         self.message.type = job.text("type")
@@ -74,6 +82,25 @@ extension JobBatch.Job {
         self.message.deadline = job.number("deadline")
         self.message.variables = job.document("variables")
         self.message.tenantID = job.text("tenantId")
+        self.message.kind = Self.kinds[job.text("kind")] ?? .bpmnElement
+        self.message.listenerEventType = Self.events[job.text("listenerEventType")] ?? .unspecified
+        self.message.tags = job.texts("tags")
+        if let task = job.object("userTask") { self.message.userTask = Self.userTask(task) }
+    }
+
+    private static func userTask(_ task: RouteObject) -> ZeebeJob.UserTask {
+        var message = ZeebeJob.UserTask()
+        message.userTaskKey = task.key("userTaskKey")
+        message.action = task.text("action")
+        message.candidateGroups = task.texts("candidateGroups")
+        message.candidateUsers = task.texts("candidateUsers")
+        message.changedAttributes = task.texts("changedAttributes")
+        message.priority = task.number("priority")
+        if let assignee = task.optionalText("assignee") { message.assignee = assignee }
+        if let date = task.optionalText("dueDate") { message.dueDate = date }
+        if let date = task.optionalText("followUpDate") { message.followUpDate = date }
+        if let key = task.optionalText("formKey") { message.formKey = key }
+        return message
     }
 }
 

@@ -1,4 +1,3 @@
-import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
@@ -11,6 +10,8 @@ import ProcessEngine
 struct JobStream {
     /// Jobs of one activation. They wait here while the client does not read.
     private static let batchSize = 32
+    /// Jobs are written together up to about this size.
+    private static let partBytes = 32 << 10
     private static let pollMilliseconds: Int64 = 60_000
     /// How long a stream outlasts failing activations, as during an election, before its worker must look elsewhere.
     private static let patience = Duration.seconds(30)
@@ -36,42 +37,42 @@ struct JobStream {
         self.request.tenantIds = request.tenantIds
     }
 
-    func run(writingTo response: RPCWriter<ZeebeJob>) async throws {
+    func run() async throws {
         let window = JobWindow(type: self.request.type, worker: self.request.worker, backend: self.call.stream.backend)
         self.call.windows.open(window)
         defer { self.call.windows.close(window) }
         // The first activation does not wait, so that a faulty request fails at once and with its own status.
-        try await self.push(window, waiting: -1, to: response)
+        var isFirst = true
         var failingSince: ContinuousClock.Instant?
         while true {
             do {
                 try await self.waitForRoom(in: window)
-                try await self.push(window, waiting: Self.pollMilliseconds, to: response)
-                failingSince = nil
-            } catch let error as RPCError {
+                try await self.push(window, waiting: isFirst ? -1 : Self.pollMilliseconds)
+                (isFirst, failingSince) = (false, nil)
+            } catch let error as GRPCStatus {
                 try self.call.checkInterruption()
                 let since = failingSince ?? .now
                 failingSince = since
                 let mayPass = [.resourceExhausted, .unavailable, .deadlineExceeded].contains(error.code)
+                if isFirst, !mayPass { throw error }
                 // Workers open a new stream after this status, with a new token if theirs has expired.
                 guard mayPass, .now - since < Self.patience else {
-                    throw RPCError(code: .unavailable, message: error.message)
+                    throw GRPCStatus(code: .unavailable, message: error.message)
                 }
                 try? await Task.sleep(for: Self.retryPause)
             }
         }
     }
 
-    private func push(_ window: JobWindow, waiting milliseconds: Int64, to response: RPCWriter<ZeebeJob>) async throws {
+    private func push(_ window: JobWindow, waiting milliseconds: Int64) async throws {
         try self.call.checkInterruption()
         var request = self.request
         request.maxJobsToActivate = Int32(max(1, min(Self.batchSize, self.size - window.count)))
         request.requestTimeout = milliseconds
-        try await JobBatch(activating: request, for: self.call, headers: self.headers).deliver(inPartsOf: 0) { jobs in
-            for job in jobs {
-                window.add(job)
-                try await response.write(job.message)
-            }
+        let batch = try await JobBatch(activating: request, for: self.call, headers: self.headers)
+        try await batch.deliver(inPartsOf: Self.partBytes) { jobs, _ in
+            for job in jobs { window.add(job) }
+            try await self.call.writer.send(jobs.map(\.message))
         }
     }
 
@@ -87,7 +88,7 @@ struct JobStream {
                 }
             }
         } catch {
-            throw RPCError(error)
+            throw GRPCStatus(error)
         }
     }
 

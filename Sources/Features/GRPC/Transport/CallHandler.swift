@@ -1,4 +1,3 @@
-import GRPCCore
 import HTTPAPI
 import NIOCore
 import NIOHPACK
@@ -13,7 +12,7 @@ final class CallHandler: ChannelInboundHandler {
 
     private enum Phase {
         case new
-        case receiving(GRPCCall)
+        case receiving(GRPCMethod, GRPCCall)
         case running(GRPCCall)
         /// Whatever else comes is dropped.
         case answered
@@ -21,10 +20,12 @@ final class CallHandler: ChannelInboundHandler {
 
     /// The metadata that routes read.
     private static let passedHeaders = ["authorization", "idempotency-key"]
+    /// Those of a timeout, in nanoseconds.
+    private static let units: [Character: Double] = ["H": 3_600e9, "M": 60e9, "S": 1e9, "m": 1e6, "u": 1e3, "n": 1]
 
     private let stream: ProtocolStream
     private let windows: JobWindows
-    private let dispatcher: Dispatcher
+    private let methods: [String: GRPCMethod]
     private var message: IncomingMessage
     private var phase = Phase.new
     private var isRequestOpen = true
@@ -33,10 +34,10 @@ final class CallHandler: ChannelInboundHandler {
     /// Closes the stream if its client keeps the server waiting.
     private var patience: Scheduled<Void>?
 
-    init(_ stream: ProtocolStream, windows: JobWindows, dispatcher: Dispatcher) {
+    init(_ stream: ProtocolStream, windows: JobWindows, methods: [String: GRPCMethod]) {
         self.stream = stream
         self.windows = windows
-        self.dispatcher = dispatcher
+        self.methods = methods
         self.message = IncomingMessage(
             limit: stream.backend.configuration.limits.bodyBytes,
             room: stream.roomForRequest()
@@ -44,7 +45,7 @@ final class CallHandler: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        do throws(RPCError) {
+        do throws(GRPCStatus) {
             switch Self.unwrapInboundIn(data) {
             case .headers(let frame):
                 if frame.endStream { self.isRequestOpen = false }
@@ -56,12 +57,11 @@ final class CallHandler: ChannelInboundHandler {
                 }
             default: return
             }
-            if !self.isRequestOpen, case .receiving(let call) = self.phase {
-                self.run(call, try self.message.take(), context)
+            if !self.isRequestOpen, case .receiving(let method, let call) = self.phase {
+                self.run(method, call, try self.message.take(), context)
             }
         } catch {
-            let status = Status(code: Status.Code(error.code), message: error.message)
-            self.refuse(ResponseWriter.headers.ending(with: status), context)
+            self.refuse(ResponseWriter.headers.ending(with: error), context)
         }
     }
 
@@ -88,41 +88,46 @@ final class CallHandler: ChannelInboundHandler {
         if case .running(let call) = self.phase { call.interrupt(.clientLeft) } else { self.stream.end() }
     }
 
-    private func begin(_ headers: HPACKHeaders, _ context: ChannelHandlerContext) throws(RPCError) {
+    private func begin(_ headers: HPACKHeaders, _ context: ChannelHandlerContext) throws(GRPCStatus) {
         guard headers.first(name: ":method") == "POST",
             headers.first(name: "content-type")?.hasPrefix("application/grpc") == true
         else { return self.refuse([":status": "415"], context) }
         let path = headers.first(name: ":path") ?? ""
-        guard let method = self.dispatcher.methods[path] else {
-            throw RPCError(Problem.unsupported("The method \(Problem.quoted(path))"))
+        guard let method = self.methods[path] else {
+            throw GRPCStatus(Problem.unsupported("The method \(Problem.quoted(path))"))
         }
         var passed = HTTPHeaders()
         for name in Self.passedHeaders {
             if let value = headers.first(name: name) { passed.add(name: name, value: value) }
         }
-        let writer = ResponseWriter(context.channel, self.stream, isStreaming: method.type != .unary)
-        let call = GRPCCall(method, headers: passed, stream: self.stream, writer: writer, windows: self.windows)
-        self.phase = .receiving(call)
-        if let timeout = headers.first(name: "grpc-timeout").flatMap(Self.timeout) {
+        let writer = ResponseWriter(context.channel, self.stream)
+        let call = GRPCCall(headers: passed, stream: self.stream, writer: writer, windows: self.windows)
+        self.phase = .receiving(method, call)
+        self.message.encoding = headers.first(name: "grpc-encoding")
+        if method.mayWait, let timeout = headers.first(name: "grpc-timeout").flatMap(Self.timeout) {
             self.deadline = context.eventLoop.scheduleTask(in: timeout) { call.interrupt(.deadline) }
         }
     }
 
     /// Reads up to eight digits and a unit. Nil for anything else, and for a time that never comes.
     private static func timeout(_ text: String) -> TimeAmount? {
-        let units: [Character: Double] = ["H": 3_600e9, "M": 60e9, "S": 1e9, "m": 1e6, "u": 1e3, "n": 1]
-        guard let unit = text.last.flatMap({ units[$0] }), let count = UInt32(text.dropLast()) else { return nil }
+        guard let unit = text.last.flatMap({ Self.units[$0] }), let count = UInt32(text.dropLast()) else { return nil }
         let nanoseconds = Double(count) * unit
         return nanoseconds < 1e18 ? .nanoseconds(Int64(nanoseconds)) : nil
     }
 
-    private func run(_ call: GRPCCall, _ message: [UInt8], _ context: ChannelHandlerContext) {
+    private func run(
+        _ method: GRPCMethod,
+        _ call: GRPCCall,
+        _ message: IncomingMessage,
+        _ context: ChannelHandlerContext
+    ) {
         self.phase = .running(call)
-        let (dispatcher, loop) = (self.dispatcher, context.eventLoop)
+        let loop = context.eventLoop
         let handler = NIOLoopBound(self, eventLoop: loop)
         self.stream.start {
-            await dispatcher.dispatch(message, of: call)
-            loop.execute { handler.value.finish() }
+            await method.run(message, of: call)
+            if loop.inEventLoop { handler.value.finish() } else { loop.execute { handler.value.finish() } }
         }
     }
 

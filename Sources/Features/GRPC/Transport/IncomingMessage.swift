@@ -1,15 +1,19 @@
-import GRPCCore
+import CZlib
 import HTTPAPI
 import NIOCore
 
 /// The one message of a request, on its way in. Its prefix is a flag for compression and a big-endian 32-bit length.
 struct IncomingMessage {
+    static let encodings = ["gzip", "deflate"]
     private static let prefixBytes = 5
 
+    /// The header `grpc-encoding`.
+    var encoding: String?
     private let limit: Int
     /// Counts the message for as long as its call lasts.
     private let room: BodyRoom.Share
     private var bytes: [UInt8] = []
+    private var isCompressed = false
 
     init(limit: Int, room: BodyRoom.Share) {
         self.limit = limit
@@ -21,23 +25,25 @@ struct IncomingMessage {
     }
 
     /// Refuses a message that is too large as soon as its prefix has come.
-    mutating func append(_ part: ByteBuffer) throws(RPCError) {
-        self.bytes.append(contentsOf: part.readableBytesView)
+    mutating func append(_ part: ByteBuffer) throws(GRPCStatus) {
+        part.withUnsafeReadableBytes { self.bytes.append(contentsOf: $0) }
         guard let length else { return }
-        guard self.bytes[0] == 0 else {
-            let message = "Compressed messages are not supported. Turn off compression in the client"
-            throw RPCError(code: .unimplemented, message: message)
+        self.isCompressed = self.bytes[0] != 0
+        guard !self.isCompressed || Self.encodings.contains(self.encoding ?? "") else {
+            let message = "The message's compression is not supported. Use gzip or deflate, or turn compression off"
+            throw GRPCStatus(code: .unimplemented, message: message)
         }
-        guard length <= self.limit else { throw RPCError(Problem.tooLarge(limit: self.limit)) }
+        guard length <= self.limit else { throw GRPCStatus(Problem.tooLarge(limit: self.limit)) }
         guard self.bytes.count <= Self.prefixBytes + length else { throw Self.notOneMessage }
-        guard self.room.resize(to: self.bytes.count) else { throw RPCError(Problem.noRoomForBody) }
+        guard self.room.resize(to: self.bytes.count) else { throw GRPCStatus(Problem.noRoomForBody) }
     }
 
-    /// The message, once the request has ended.
-    mutating func take() throws(RPCError) -> [UInt8] {
+    /// Hands the message over once the request has ended.
+    mutating func take() throws(GRPCStatus) -> IncomingMessage {
         guard self.length == self.bytes.count - Self.prefixBytes else { throw Self.notOneMessage }
         self.bytes.removeFirst(Self.prefixBytes)
-        return exchange(&self.bytes, with: [])
+        defer { self.bytes = [] }
+        return self
     }
 
     mutating func discard() {
@@ -45,7 +51,49 @@ struct IncomingMessage {
         _ = self.room.resize(to: 0)
     }
 
-    private static var notOneMessage: RPCError {
-        RPCError(code: .internalError, message: "A request must consist of exactly one complete message")
+    /// The bytes to decode, of a message that has been taken.
+    func content(for call: GRPCCall) async throws(GRPCStatus) -> [UInt8] {
+        let small = min(self.limit, BodyRoom.freeBytes)
+        if let content = try self.content(upTo: small) { return content }
+        // Decoding takes several times a message's size, so strangers' large ones are refused before that.
+        if call.stream.isStranger { try await call.authenticate() }
+        guard let content = try self.content(upTo: self.limit) else {
+            throw GRPCStatus(Problem.tooLarge(limit: self.limit))
+        }
+        guard self.room.resize(to: content.count + (self.isCompressed ? self.bytes.count : 0)) else {
+            throw GRPCStatus(Problem.noRoomForBody)
+        }
+        return content
+    }
+
+    /// Nil if it has more bytes than that.
+    private func content(upTo limit: Int) throws(GRPCStatus) -> [UInt8]? {
+        guard self.isCompressed else { return self.bytes.count <= limit ? self.bytes : nil }
+        let damage = GRPCStatus(code: .internalError, message: "The compressed message is damaged or incomplete")
+        var (stream, status) = (z_stream(), Z_OK)
+        let content = [UInt8](unsafeUninitializedCapacity: limit + 1) { output, count in
+            self.bytes.withUnsafeBufferPointer { input in
+                // zlib keeps the address of its stream.
+                withUnsafeMutablePointer(to: &stream) { stream in
+                    // The largest window, behind a header of either format.
+                    status = inflateInit2_(stream, 15 + 32, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
+                    guard status == Z_OK else { return }
+                    stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
+                    stream.pointee.avail_in = UInt32(input.count)
+                    (stream.pointee.next_out, stream.pointee.avail_out) = (output.baseAddress, UInt32(limit + 1))
+                    status = inflate(stream, Z_FINISH)
+                    inflateEnd(stream)
+                }
+            }
+            count = Int(stream.total_out)
+        }
+        guard content.count <= limit else { return nil }
+        guard status == Z_STREAM_END, stream.avail_in == 0 else { throw damage }
+        // A copy without the spare capacity, which the room does not count.
+        return content.withUnsafeBufferPointer { Array($0) }
+    }
+
+    private static var notOneMessage: GRPCStatus {
+        GRPCStatus(code: .internalError, message: "A request must consist of exactly one complete message")
     }
 }

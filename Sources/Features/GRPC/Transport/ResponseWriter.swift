@@ -1,83 +1,101 @@
-import GRPCCore
 import HTTPAPI
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
+import SwiftProtobuf
 import Synchronization
 
 /// Writes the response of one call. Headers go out with the first message, because clients retry a failed call only if
 /// nothing but its status has come.
-final class ResponseWriter: ClosableRPCWriterProtocol {
-    typealias Element = RPCResponsePart<[UInt8]>
+final class ResponseWriter: Sendable {
     private typealias Frame = HTTP2Frame.FramePayload
 
     static let headers: HPACKHeaders = [
-        ":status": "200", "content-type": "application/grpc", "grpc-accept-encoding": "identity",
+        ":status": "200", "content-type": "application/grpc",
+        "grpc-accept-encoding": IncomingMessage.encodings.joined(separator: ","),
     ]
+    private static let success = HPACKHeaders().ending(with: .ok)
 
     private let channel: any Channel
     private let stream: ProtocolStream
-    private let isStreaming: Bool
     private let hasBegun = Atomic(false)
+    private let hasEnded = Atomic(false)
     private let waits = Atomic(false)
 
-    init(_ channel: any Channel, _ stream: ProtocolStream, isStreaming: Bool) {
+    init(_ channel: any Channel, _ stream: ProtocolStream) {
         self.channel = channel
         self.stream = stream
-        self.isStreaming = isStreaming
     }
 
     /// Whether the client has yet to take a message.
     var isWaiting: Bool { self.waits.load(ordering: .relaxed) }
 
-    func write(_ element: Element) async throws {
-        switch element {
-        case .metadata: break
-        case .message(let bytes): try await self.send(bytes)
-        case .status(let status, _): self.end(status)
+    /// Writes the one message of a call. A small one is not waited for, and is flushed with the status.
+    func reply(_ message: some Message) async throws {
+        let buffer = try self.framed([message])
+        guard buffer.readableBytes <= BodyRoom.freeBytes else { return try await self.send(buffer, isLast: true) }
+        self.write(buffer, promise: nil)
+    }
+
+    /// Returns when flow control has let the messages through.
+    ///
+    /// - Parameter isLast: whether the call has succeeded, so that its status can go with them.
+    func send(_ messages: [some Message], isLast: Bool = false) async throws {
+        try await self.send(try self.framed(messages), isLast: isLast)
+    }
+
+    /// Does nothing if the status has been written.
+    func end(_ status: GRPCStatus) {
+        guard !self.hasEnded.exchange(true, ordering: .relaxed) else { return }
+        let fields =
+            if !self.hasBegun.load(ordering: .relaxed) {
+                Self.headers.ending(with: status)
+            } else if status.code == .ok {
+                Self.success
+            } else {
+                HPACKHeaders().ending(with: status)
+            }
+        self.channel.writeAndFlush(Frame.headers(.init(headers: fields, endStream: true)), promise: nil)
+    }
+
+    private func framed(_ messages: [some Message]) throws -> ByteBuffer {
+        let encoded: [[UInt8]] = try messages.map { try $0.serializedBytes(partial: true) }
+        var buffer = self.channel.allocator.buffer(capacity: encoded.reduce(0) { $0 + 5 + $1.count })
+        for bytes in encoded {
+            buffer.writeInteger(UInt8(0))
+            buffer.writeInteger(UInt32(bytes.count))
+            buffer.writeBytes(bytes)
         }
+        return buffer
     }
 
-    func write(contentsOf elements: some Sequence<Element>) async throws {
-        for element in elements { try await self.write(element) }
-    }
-
-    /// The status has ended the stream.
-    func finish() {}
-
-    func finish(throwing error: any Error) { self.channel.close(promise: nil) }
-
-    func end(_ status: Status) {
-        let first = self.hasBegun.load(ordering: .relaxed) ? HPACKHeaders() : Self.headers
-        let frame = Frame.headers(.init(headers: first.ending(with: status), endStream: true))
-        self.channel.writeAndFlush(frame, promise: nil)
-    }
-
-    /// Returns when flow control has let the message through. A small single response is sent with its status instead.
-    private func send(_ bytes: [UInt8]) async throws {
+    private func write(_ buffer: ByteBuffer, promise: EventLoopPromise<Void>?) {
         if !self.hasBegun.exchange(true, ordering: .relaxed) {
             self.channel.write(Frame.headers(.init(headers: Self.headers)), promise: nil)
         }
-        var buffer = self.channel.allocator.buffer(capacity: 5 + bytes.count)
-        buffer.writeInteger(UInt8(0))
-        buffer.writeInteger(UInt32(bytes.count))
-        buffer.writeBytes(bytes)
-        let frame = Frame.data(.init(data: .byteBuffer(buffer)))
-        guard self.isStreaming || bytes.count > BodyRoom.freeBytes else {
-            return self.channel.write(frame, promise: nil)
-        }
+        self.channel.write(Frame.data(.init(data: .byteBuffer(buffer))), promise: promise)
+    }
+
+    private func send(_ buffer: ByteBuffer, isLast: Bool) async throws {
         // It is sent even where there is no room, since a command's result cannot be asked for again.
         let room = self.stream.roomForAnswer()
-        _ = room.resize(to: bytes.count)
-        let limit = TimeAmount(self.stream.backend.configuration.limits.idleTimeout)
-        let patience = self.channel.eventLoop.scheduleTask(in: limit) { [channel] in channel.close(promise: nil) }
+        _ = room.resize(to: buffer.readableBytes)
+        // A small last message costs no more than an idle stream, which makes way when the server is full.
+        var patience: Scheduled<Void>?
+        if !isLast || buffer.readableBytes > BodyRoom.freeBytes {
+            let limit = TimeAmount(self.stream.backend.configuration.limits.idleTimeout)
+            patience = self.channel.eventLoop.scheduleTask(in: limit) { [channel] in channel.close(promise: nil) }
+        }
         self.waits.store(true, ordering: .relaxed)
         defer {
             self.waits.store(false, ordering: .relaxed)
-            patience.cancel()
+            patience?.cancel()
             withExtendedLifetime(room) {}
         }
-        try await self.channel.writeAndFlush(frame).get()
+        let written = self.channel.eventLoop.makePromise(of: Void.self)
+        self.write(buffer, promise: written)
+        if isLast { self.end(.ok) } else { self.channel.flush() }
+        try await written.futureResult.get()
     }
 }
 
@@ -86,7 +104,7 @@ extension HPACKHeaders {
     private static let messageBytes = 2_000
 
     /// These fields and those of a status.
-    func ending(with status: Status) -> HPACKHeaders {
+    func ending(with status: GRPCStatus) -> HPACKHeaders {
         var headers = self
         headers.add(name: "grpc-status", value: String(status.code.rawValue))
         guard !status.message.isEmpty else { return headers }
