@@ -425,7 +425,7 @@ let targets: [Target] = [
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
             "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers",
-            "JSON", "PluginManifest", "PluginStore", "ProcessEngine", "StateMachine", nioHTTP1,
+            "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "StateMachine", nioHTTP1,
         ]
     ),
     .library(

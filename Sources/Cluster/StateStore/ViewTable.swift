@@ -106,9 +106,14 @@ extension ViewTable {
     private static let conditions: [String: @Sendable (TableAliases) -> String] = [
         "processDefinition": { "+\($0.own).version >= 0" },
         "elementInstance": { "\($0.own).type <> 'process'" },
-        "file": { "\($0.own).deletedAt IS NULL AND \($0.own).kind IS NULL" },
-        "fileContent": { "\($0.own).deletedAt IS NULL AND \($0.own).kind IS NULL" },
+        "file": { isFile($0.own) },
+        "fileContent": { isFile($0.own) },
     ]
+
+    /// Decisions and forms have views of their own. A deployment reports a service description as a plain file.
+    private static func isFile(_ row: String) -> String {
+        "\(row).deletedAt IS NULL AND (\(row).kind IS NULL OR \(row).kind = 'service')"
+    }
 
     /// What views read in place of their table.
     private static let subqueries: [String: String] = [

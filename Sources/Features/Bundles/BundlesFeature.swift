@@ -4,6 +4,7 @@ package import CommandLineClient
 package import Console
 import FeatureKit
 package import HTTPAPI
+package import Node
 
 /// Job bundles: YAML files that compile to processes.
 package struct BundlesFeature: Feature {
@@ -14,4 +15,6 @@ package struct BundlesFeature: Feature {
     package var commands: Subcommands { bundleCommands }
 
     package var console: ConsoleFiles? { ConsoleFiles(bundlesConsoleFiles) }
+
+    package func nodeService(on node: NodeContext) throws -> (any NodeService)? { BundlesWithoutSyncs() }
 }

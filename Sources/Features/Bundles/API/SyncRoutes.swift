@@ -61,12 +61,16 @@ enum SyncRoutes {
 
     /// For a definition that a search has shown to the caller.
     private static func steps(of key: Key, _ call: Call) async throws -> SyncSteps? {
-        guard let model = try await call.seeingAll.queries({ try await $0.definitionXML(key, consistency: $1) })
+        let known = call.services[BundlesWithoutSyncs.self]
+        guard known?.contains(key) != true,
+            let model = try await call.seeingAll.queries({ try await $0.definitionXML(key, consistency: $1) })
         else { return nil }
-        return try await BundleRoutes.inTurn {
+        let steps: SyncSteps? = try await BundleRoutes.inTurn {
             guard let file = CompiledBundle.source(in: model), file.firstRange(of: Array("sync".utf8)) != nil
             else { return nil }
             return try? SyncSteps(bundle: file)
         }
+        if steps?.all.isEmpty ?? true { known?.insert(key) }
+        return steps
     }
 }

@@ -21,7 +21,7 @@ struct TypeCatalogue {
     }
 
     /// By name.
-    var latest: [TypeSource] { self.latestByName.values.sorted { $0.name.name < $1.name.name } }
+    private var latest: [TypeSource] { self.latestByName.values.sorted { $0.name.name < $1.name.name } }
 
     /// The other types whose latest version refers to a type, directly or through others.
     func referrers(of name: TypeName) -> [TypeSource] {

@@ -12,6 +12,7 @@ enum TypeRoutes {
 
     /// Whoever writes values needs to know their types.
     private static let readers = RouteNeed.oneOf([.readResource, .deploy, .createInstance, .createObject, .work])
+    private static let limits: ClosedRange<Int64> = 1...1_000
     private static let path = "/thalweg/v1/types/{typeName}"
     private static let listed: Shape = ["name": .text, "version": .integer, "resourceKey": .key]
     private static let version = listed.and(["imports": [.key], "schema": .anything])
@@ -24,12 +25,11 @@ enum TypeRoutes {
             "List the latest version of each data type",
             needs: readers,
             audit: .resource,
-            query: reading,
-            gives: ["items": [listed]]
-        ) { call in
-            let catalogue = try await TypeCatalogue(call, tenantID: try tenantID(call))
-            return .json(JSONValue(members: ["items": .array(catalogue.latest.map { .object(item($0)) })]))
-        },
+            query: reading.and(["prefix? after?": .text, "limit?": .integer(in: limits)]),
+            gives: ["items": [listed], "next": .text.orNull],
+            note: "`next` is the `after` of the next page",
+            handler: list
+        ),
         Route(
             .GET,
             path,
@@ -72,6 +72,22 @@ enum TypeRoutes {
             return .json(try await impact.report())
         },
     ]
+
+    @Sendable
+    private static func list(_ call: Call) async throws -> Response {
+        try call.checkQuery(["tenantId", "consistency", "prefix", "after", "limit"])
+        let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
+        try call.authorize { try $0.require(tenant: tenantID) }
+        let page = try await TypePage(
+            call,
+            tenantID: tenantID,
+            prefix: call.queryText("prefix") ?? "",
+            after: call.queryText("after"),
+            limit: try call.queryNumber("limit", in: limits).map { Int($0) } ?? .max
+        )
+        let next = page.next.map { JSONValue.string($0) } ?? .null
+        return .json(JSONValue(members: ["items": .array(page.types.map { .object(item($0)) }), "next": next]))
+    }
 
     @Sendable
     private static func get(_ call: Call) async throws -> Response {

@@ -8,6 +8,9 @@ static const void *const files[] = {
     "assets/menu/schedules.mjs", (const unsigned char[]){
 #embed "assets/menu/schedules.mjs"
     , 0},
+    "assets/pages/calendars.mjs", (const unsigned char[]){
+#embed "assets/pages/calendars.mjs"
+    , 0},
     "assets/pages/schedule-forms.mjs", (const unsigned char[]){
 #embed "assets/pages/schedule-forms.mjs"
     , 0},

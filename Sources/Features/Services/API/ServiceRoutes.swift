@@ -5,6 +5,7 @@ import ProcessEngine
 import ProcessesFeature
 
 enum ServiceRoutes {
+    private static let limits: ClosedRange<Int64> = 1...1_000
     private static let optionalText = Shape.anyOf([.text, .null])
     private static let ports = Shape.list(["name type": .text, "required": .boolean, "schema": optionalText])
     private static let provider: Shape = [
@@ -27,7 +28,7 @@ enum ServiceRoutes {
             "List service descriptions with their providers",
             needs: .oneOf([.readResource]),
             audit: .resource.action("READ").readOnly,
-            takes: ["service? after?": .text, "tenantId?": .tenant],
+            takes: ["service? prefix? after?": .text, "limit?": .integer(in: limits), "tenantId?": .tenant],
             gives: ["items": .list(item), "next": optionalText],
             handler: list
         ),
@@ -49,9 +50,10 @@ enum ServiceRoutes {
 
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["service", "after", "tenantId"])
+        let body = try call.object(allowed: ["service", "prefix", "after", "limit", "tenantId"])
         var command = ListServices(tenantID: try body.tenantID())
         (command.service, command.after) = (try body.string("service"), try body.string("after"))
+        (command.prefix, command.limit) = (try body.string("prefix"), try body.integer("limit", in: limits))
         return try await respond(to: Command(command), call)
     }
 

@@ -12,6 +12,7 @@ import Subscriptions
 enum SubscriptionRoutes {
     static let one = "/thalweg/v1/subscriptions/{name}"
     private static let lookupsAtOnce = 8
+    private static let limits = 1...Int64(EventSubscriptions.limitPerTenant)
 
     static let routes: [Route] = [
         Route(
@@ -20,8 +21,12 @@ enum SubscriptionRoutes {
             "List your subscriptions",
             needs: .eventReader,
             audit: .resource,
-            query: .inTenant,
-            gives: ["items": [itemShape], "page": ["totalItems": .integer]],
+            query: Shape.inTenant.and([
+                "prefix? after?": .text, "limit?": .integer(in: limits), "sort?": .words(["name", "urgency"]),
+            ]),
+            gives: ["items": [itemShape], "page": ["totalItems": .integer], "next": .text.orNull],
+            note:
+                "`next` is the `after` of the next page. `urgency` puts failing ones first, then the oldest positions",
             handler: list
         ),
         Route(
@@ -78,7 +83,8 @@ enum SubscriptionRoutes {
             gives: ["items": [letterShape], "page": ["totalItems": .integer]]
         ) { call in
             let answer = try await call.subscriptions(ReadSubscription(call.subscriptionAddress(), .deadLetters))
-            return page(answer.letters.map(item))
+            let page = JSONValue(members: ["totalItems": .int(Int64(answer.letters.count))])
+            return .json(JSONValue(members: ["items": .array(answer.letters.map(item)), "page": page]))
         },
         changeLetters("replay", "Send dead letters once more", .replayDeadLetters),
         changeLetters("deletion", "Delete dead letters", .discardDeadLetters),
@@ -118,31 +124,40 @@ enum SubscriptionRoutes {
         }
     }
 
+    /// A tenant has few rows, but each item reads events to find its lag. So only the items are paged.
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
-        let tenantID = try call.queriedTenantID()
+        try call.checkQuery(["tenantId", "consistency", "prefix", "after", "limit", "sort"])
+        let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
+        let limit = try call.queryNumber("limit", in: limits).map { Int($0) } ?? .max
+        let (prefix, after) = (call.queryText("prefix") ?? "", call.queryText("after") ?? "")
+        let sort = call.queryText("sort") ?? "name"
+        guard sort == "name" || sort == "urgency" && after.isEmpty else {
+            throw Problem.invalid("'sort' must be 'name', or 'urgency' without 'after'")
+        }
         var (rows, next) = ([EventSubscriptionRecord](), Key?.none)
         repeat {
             let page = try await call.subscriptions(ListSubscriptions(tenantID: tenantID, after: next))
-            rows += page.rows
+            rows += page.rows.filter { $0.address.name.hasPrefix(prefix) }
             next = page.next
         } while next != nil
-        let items = await withTaskGroup(of: (String, JSONValue).self) { [rows] tasks in
-            var items: [(String, JSONValue)] = []
-            for (place, row) in rows.enumerated() {
-                if place >= lookupsAtOnce, let done = await tasks.next() { items.append(done) }
-                tasks.addTask { (row.address.name, await item(row, call)) }
-            }
-            for await done in tasks { items.append(done) }
-            return items
-        }
-        return page(items.sorted { $0.0 < $1.0 }.map(\.1))
+        let rest = rows.filter { $0.address.name > after }
+            .map { (row: $0, rank: sort == "name" ? 0 : urgency($0)) }
+            .sorted { ($0.rank, $0.row.address.name) < ($1.rank, $1.row.address.name) }
+        let shown = rest.prefix(limit).map(\.row)
+        return .json(
+            JSONValue(members: [
+                "items": .array(await items(shown, call)),
+                "page": JSONValue(members: ["totalItems": .int(Int64(rows.count))]),
+                "next": text(sort == "name" && rest.count > limit ? shown.last?.address.name : nil),
+            ])
+        )
     }
 
-    /// All items are on one page.
-    private static func page(_ items: [JSONValue]) -> Response {
-        let page = JSONValue(members: ["totalItems": .int(Int64(items.count))])
-        return .json(JSONValue(members: ["items": .array(items), "page": page]))
+    /// Lower is more urgent: 0 for one that fails, otherwise the time of its position.
+    private static func urgency(_ row: EventSubscriptionRecord) -> Int64 {
+        guard row.deadLetters == 0, row.failure == nil else { return 0 }
+        return max(row.position?.lead(over: EventCursor()) ?? row.createdAt.rawValue, 1)
     }
 
     // MARK: Items
@@ -153,6 +168,18 @@ enum SubscriptionRoutes {
         "webhook": Shape([("url retryDelay timeout", .text), ("concurrency maxAttempts", .integer)]).orNull,
         "lagSeconds": .integer.orNull, "deadLetters": .integer, "creationDate": .date,
     ]
+
+    private static func items(_ rows: [EventSubscriptionRecord], _ call: Call) async -> [JSONValue] {
+        await withTaskGroup(of: (Int, JSONValue).self) { tasks in
+            var items = [JSONValue](repeating: .null, count: rows.count)
+            for (place, row) in rows.enumerated() {
+                if place >= lookupsAtOnce, let done = await tasks.next() { items[done.0] = done.1 }
+                tasks.addTask { (place, await item(row, call)) }
+            }
+            for await done in tasks { items[done.0] = done.1 }
+            return items
+        }
+    }
 
     private static func item(_ row: EventSubscriptionRecord, _ call: Call) async -> JSONValue {
         var (state, lag, failure) = (row.isPaused ? "PAUSED" : "ACTIVE", JSONValue.null, row.failure)

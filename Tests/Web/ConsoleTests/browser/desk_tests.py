@@ -5,11 +5,11 @@ import re
 import time
 
 from browser import IS_THOROUGH, MARKUP, BrowserTest, answer, choose_file, press, thorough
-from desk import Desk, nightly
+from desk import SERVICE, Desk, nightly
 from playwright.sync_api import expect
 from servers import PASSWORD, Node, eventually
 
-LISTS = ["runs", "bundles", "schedules", "runners", "connections", "secrets", "objects", "types", "syncs", "subscriptions", "services"]
+LISTS = ["runs", "bundles", "schedules", "calendars", "runners", "connections", "secrets", "objects", "types", "syncs", "subscriptions", "services"]
 LOOP = """name: loop
 inputs: {items: list}
 steps:
@@ -228,9 +228,9 @@ class DeskTests(BrowserTest):
         expect(card(page, "Checked value")).to_contain_text("Does not fit")
 
         self.go(page, "services/restaurant")
-        press(page, "Upload a new version")
-        choose_file(page, "a.yaml", "providers: [{name: Anker, job: a, price: 9}, {name: B, job: b, price: 90}]")
-        answer(page, "Deploy")
+        press(page, "Edit")
+        expect(page.get_by_label("Description in YAML")).to_have_value(SERVICE)
+        answer(page, "Deploy", Description="providers: [{name: Anker, job: a, price: 9}, {name: B, job: b, price: 90}]")
         expect(card(page, "Providers")).to_contain_text("Anker")
         press(page, "Try a rule")
         answer(page, "Try a rule")

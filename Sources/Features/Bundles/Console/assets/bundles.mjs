@@ -13,7 +13,7 @@ export const newestFirst = { field: 'processInstanceKey', order: 'DESC' };
 /** The bundles by which syncs are inspected and repaired. */
 export const helperPrefix = 'thalweg-sync-';
 
-const bundleLimit = 5_000;
+const bundleLimit = 10_000;
 const open = { $in: ['ACTIVE', 'SUSPENDED'] };
 
 /** A run has failed while it waits at an incident. */
@@ -26,14 +26,26 @@ export const runFilters = {
 
 export const isBundle = definition => /\.bundle\.ya?ml$/.test(definition.resourceName);
 
-/** The latest version of each. */
-export async function allBundles(reader) {
-    const filter = { isLatestVersion: true, resourceName: { $like: '*.bundle.y*ml' } };
-    const { items } = await reader.search(definitionsPath, filter, { limit: bundleLimit });
-    return items
-        .filter(bundle => !bundle.processDefinitionId.startsWith(helperPrefix))
-        .sort((a, b) => a.processDefinitionId.localeCompare(b.processDefinitionId));
+/** The filter for the latest version of each bundle. */
+export const latestBundles = { isLatestVersion: true, resourceName: { $like: '*.bundle.y*ml' } };
+
+export const isHelper = bundle => bundle.processDefinitionId.startsWith(helperPrefix);
+
+/** Loads only if a process has been deployed or deleted since the last call with this `name`. */
+export async function untilDeployment(reader, kept, name, load) {
+    const newest = { limit: 1, sort: { field: 'processDefinitionKey', order: 'DESC' } };
+    const { items, page } = await reader.search(definitionsPath, { state: 'ACTIVE' }, newest);
+    const mark = `${page.totalItems} ${items[0]?.processDefinitionKey}`;
+    if (kept[name]?.mark !== mark) kept[name] = { mark, value: await load() };
+    return kept[name].value;
 }
+
+/** Only its definition says that an instance is a run, so searches for runs name all bundles. */
+export const allBundles = (reader, kept) =>
+    untilDeployment(reader, kept, 'bundles', async () => {
+        const page = { limit: bundleLimit, sort: { field: 'processDefinitionId' } };
+        return (await reader.search(definitionsPath, latestBundles, page)).items.filter(one => !isHelper(one));
+    });
 
 export async function latestVersion(reader, { processDefinitionId, tenantId }) {
     const filter = { processDefinitionId, tenantId, isLatestVersion: true };
@@ -48,8 +60,8 @@ export function searchRuns(reader, bundles, filter, page) {
     return reader.search(runsPath, { processDefinitionId: { $in: ids }, ...filter }, page);
 }
 
-export async function countFailedRuns(reader) {
-    return (await searchRuns(reader, await allBundles(reader), runFilters.failed, { limit: 1 })).page;
+export async function countFailedRuns(reader, kept) {
+    return (await searchRuns(reader, await allBundles(reader, kept), runFilters.failed, { limit: 1 })).page;
 }
 
 export const idOf = ({ tenantId, processDefinitionId }) => `${tenantId} ${processDefinitionId}`;

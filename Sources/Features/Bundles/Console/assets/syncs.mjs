@@ -1,26 +1,19 @@
 // The syncs of deployed bundles, and what their last runs say of them.
 
-import { definitionsPath, helperPrefix, idOf, lastRuns, runFilters } from './bundles.mjs';
+import { helperPrefix, idOf, lastRuns, runFilters, untilDeployment } from './bundles.mjs';
 import { h } from './element.mjs';
 import { count, duration } from './figures.mjs';
 import { exactValue } from './json.mjs';
 import { linkToItem, rowLink } from './resources.mjs';
 import { t } from './text.mjs';
 
-/** The server reads every bundle for this list, so it is asked again only after a deployment. */
-export async function allSyncs(reader, kept) {
-    const newest = { limit: 1, sort: { field: 'processDefinitionKey', order: 'DESC' } };
-    const { items, page } = await reader.search(definitionsPath, {}, newest);
-    const mark = `${page.totalItems} ${items[0]?.processDefinitionKey}`;
-    if (kept.mark !== mark) {
+export const allSyncs = (reader, kept) =>
+    untilDeployment(reader, kept, 'syncs', async () => {
         const found = (await reader.get('/thalweg/v1/syncs')).items;
-        const syncs = [...Map.groupBy(found, idOf).values()].flatMap(own =>
+        return [...Map.groupBy(found, idOf).values()].flatMap(own =>
             own.map((sync, index) => ({ ...sync, ...described(sync, index, own.length > 1) })),
         );
-        Object.assign(kept, { mark, syncs });
-    }
-    return kept.syncs;
-}
+    });
 
 function described({ processDefinitionId: id, elementId, bundle }, index, hasSiblings) {
     const step = hasSiblings ? (elementId ?? `${index + 1}`) : undefined;

@@ -19,6 +19,9 @@ package struct ListServices: EngineCommand, FieldCoded {
     package var service: String?
     /// The id behind which the page begins.
     package var after: String?
+    /// Only the descriptions whose id begins with this.
+    package var prefix: String?
+    package var limit: Int64?
 
     package init(tenantID: String) { self.tenantID = tenantID }
 
@@ -26,6 +29,8 @@ package struct ListServices: EngineCommand, FieldCoded {
         try visitor.field("tenantId", &tenantID)
         try visitor.field("service", &service)
         try visitor.field("after", &after)
+        try visitor.field("prefix", &prefix)
+        try visitor.field("limit", &limit)
     }
 
     package var culprit: Culprit { .command(.command, name: "the list of services") }
@@ -38,14 +43,15 @@ package struct ListServices: EngineCommand, FieldCoded {
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
         let entries = try execution.serviceRepository(of: tenantID).entries.filter { entry in
             let id = entry.description.id
-            return id > after ?? "" && service.map { $0 == id || $0 == entry.description.service } ?? true
+            guard id > after ?? "", id.hasPrefix(prefix ?? "") else { return false }
+            return service.map { $0 == id || $0 == entry.description.service } ?? true
         }
         var writer = JSONWriter()
         writer.beginObject()
         writer.key("items")
         writer.beginArray()
         var count = 0
-        for entry in entries where writer.bytes.count < Self.pageBytes {
+        for entry in entries.prefix(Int(clamping: max(limit ?? .max, 1))) where writer.bytes.count < Self.pageBytes {
             writer.value(Self.item(entry))
             count += 1
         }

@@ -6,7 +6,7 @@ import { stateSign } from './parts.mjs';
 import { nameColumn, ownPath } from './resources.mjs';
 import { t } from './text.mjs';
 
-export const subscriptionsOf = async (reader, tenantId) => (await reader.get(ownPath(tenantId)`/subscriptions`)).items;
+export const subscriptionsOf = (reader, tenantId, query) => reader.get(ownPath(tenantId, query)`/subscriptions`);
 
 /** The server writes durations in seconds or milliseconds. */
 export const millisecondsOf = text => parseInt(text, 10) * (text.endsWith('ms') ? 1 : 1_000);

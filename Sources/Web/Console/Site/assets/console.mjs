@@ -27,6 +27,7 @@ const firstPageTime = 2_000;
  * - `about`: which cluster it is, and what the reader may do there (rights.mjs)
  * - `data`: what the page's `load` returned last
  * - `local`: what the page keeps while it is open; changed by `change`
+ * - `kept`: what pages keep for as long as the reader is logged in
  * - `act`: does something and tells what came of it
  * - `ask`: opens a dialog: a function from this value to a description
  */
@@ -58,6 +59,7 @@ export class Console {
     begin(username) {
         if (username !== this.me?.username || !this.question) this.route = this.about = this.me = undefined;
         if (this.question) this.question.problem = undefined;
+        this.kept = {};
         this.isLocked = false;
         this.loginProblem = undefined;
         this.open();

@@ -19,9 +19,10 @@ const byAge = ['pages.first', 'pages.previous', 'pages.next'];
 /** The texts of a pager whose list does not begin with the newest. */
 export const byPlace = ['pages.start', 'pages.back', 'pages.forward'];
 
-export function pager(route, { page, items }, [first, previous, next] = byAge) {
+/** `length` is the number of rows that the server gave, where not all are shown. */
+export function pager(route, { page, items, length = items.length }, [first, previous, next] = byAge) {
     const isFirst = !route.query.after && !route.query.before;
-    const isLast = items.length < pageSize && !route.query.before;
+    const isLast = length < pageSize && !route.query.before;
     if (isFirst && isLast) return undefined;
     const link = (text, changes) => h('a', { class: 'button', href: linkWith(route, changes) }, text);
     return h(

@@ -71,7 +71,7 @@ export const placeKeys = Object.fromEntries(
  * and `order`. The module in `panels/` has the same name. Its default export has:
  *
  * - `load`: a function of a reader, the console and an object that it may keep things in
- * - `every`: optionally, the least milliseconds between two loads
+ * - `every`: for what no events tell of, the milliseconds between two loads. Without it, it loads with the overview
  * - `view`: a function of what was loaded and the console. It returns any of `figures`, `urgent` (cards of what needs
  *   an operator) and `cards`
  */

@@ -2,16 +2,16 @@
 
 import { command, download, Problem } from './api.mjs';
 import { h } from './element.mjs';
-import { formButton } from './forms.mjs';
+import { filled, formButton } from './forms.mjs';
 import { isJSON, serialized, spread } from './json.mjs';
-import { byPlace, containing, filterBar, pageAt, pager, textFilter } from './lists.mjs';
+import { byPlace, containing, filterBar, pageAt, pager, pageSize, textFilter } from './lists.mjs';
 import { card, heading, link, nothing, table } from './parts.mjs';
 import { usualTenant } from './rights.mjs';
-import { linkTo } from './route.mjs';
+import { linkTo, linkWith } from './route.mjs';
 import { t } from './text.mjs';
 
 /** No events tell of these things, and a change is to be seen within a second. */
-export const pollTime = 750;
+export const pollTime = 600;
 /** Of a list that the server gives as a whole. */
 const shownItems = 200;
 
@@ -53,7 +53,11 @@ export function searchByName(reader, { route: { query } }, path, filter = {}) {
     return reader.search(path, wanted, { ...pageAt(query), sort: { field: 'name' } });
 }
 
-/** The same for a list that the server gives as a whole. */
+/** What asks for one page of a list that is no search. Its response has `next`, the `after` of the next page. */
+export const listingAt = ({ route: { query } }) =>
+    filled({ limit: pageSize, prefix: query.name ?? '', after: query.after ?? '' });
+
+/** One page of a list that the server gives as a whole. */
 export function chooseByName(items, { route: { query } }, nameOf = item => item.name) {
     const fitting = items.filter(item => nameOf(item).toLowerCase().includes(query.name?.toLowerCase() ?? ''));
     return { items: fitting.slice(0, shownItems), hidden: Math.max(0, fitting.length - shownItems) };
@@ -118,21 +122,27 @@ export const deployedText = async key => (await download(`/v2/resources/${key}/c
 export const beginning = (text, example) =>
     h('div', { class: 'card beginning', key: 'beginning' }, h('p', null, text), example && h('code', null, example));
 
+function listingPager(route, next) {
+    const step = (text, after) => h('a', { class: 'button', href: linkWith(route, { after }) }, t(text));
+    const steps = [route.query.after && step('pages.start'), next && step('pages.forward', next)].filter(Boolean);
+    return steps.length > 0 && h('nav', { class: 'pager', 'aria-label': t('pages') }, steps);
+}
+
 function listView(console, name, list) {
     const { data, route } = console;
     const isBare = data.items.length === 0 && Object.keys(route.query).length === 0;
     const title = t(`page.${name}`);
     const tenantFilter = console.about.hasTenants && textFilter(console, 'tenant', t('column.tenant'));
     const columns = [...list.columns(console), ...(list.hasNoTenant ? [] : tenantColumn(console))];
+    const nameFilter = textFilter(console, 'name', t(list.isListing ? 'resource.prefix' : 'column.name'));
     const key = list.key ?? (item => `${item.tenantId} ${item.name}`);
     return [
         heading({ title, below: t(list.hint), actions: list.actions?.(console) }),
-        (!isBare || tenantFilter) &&
-            filterBar(textFilter(console, 'name', t('column.name')), !list.hasNoTenant && tenantFilter),
+        (!isBare || tenantFilter) && filterBar(nameFilter, !list.hasNoTenant && tenantFilter),
         isBare
             ? beginning(t(list.empty), list.example)
             : table({ title, columns, items: data.items, key, isWide: true, empty: t('resource.no-match') }),
-        data.page && pager(route, data, byPlace),
+        list.isListing ? listingPager(route, data.next) : data.page && pager(route, data, byPlace),
         data.hidden > 0 && h('p', { class: 'more' }, t('resource.hidden', { count: data.hidden })),
         list.below?.(console),
     ];
@@ -151,6 +161,7 @@ function detailView(console, name, detail) {
  * @param {string} list.hint the key of the text below the title
  * @param {string} list.empty the key of the text that says how to begin, perhaps with an `example`
  * @param {Function} list.load gives `items`, as `searchByName` and `chooseByName` do
+ * @param {boolean} [list.isListing] whether `load` uses `listingAt` instead
  * @param {Function} list.columns a function of the console, as are the optional `actions` and `below`
  * @param {object} detail
  * @param {Function} detail.load gives an object whose `item` is missing if there is no such thing

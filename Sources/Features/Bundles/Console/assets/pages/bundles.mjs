@@ -3,7 +3,7 @@
 import { allOf } from '../api.mjs';
 import * as bundles from '../bundles.mjs';
 import { h } from '../element.mjs';
-import { actionsColumn } from '../lists.mjs';
+import { actionsColumn, containing, pageAt } from '../lists.mjs';
 import { askToRun, outlineOf } from '../outline.mjs';
 import { isFor, pageNames } from '../pages.mjs';
 import { button, card, columns, link, moment, stateSign } from '../parts.mjs';
@@ -31,10 +31,17 @@ const list = {
     example: 'thalweg deploy nightly.bundle.yaml',
     key: bundles.idOf,
     async load(reader, console) {
-        const { tenant } = console.route.query;
-        const all = (await bundles.allBundles(reader)).filter(bundle => !tenant || bundle.tenantId === tenant);
-        const chosen = resources.chooseByName(all, console, nameOf);
-        return { ...chosen, last: await bundles.lastRuns(reader, chosen.items, {}, console.data?.last) };
+        const { query } = console.route;
+        const filter = {
+            ...bundles.latestBundles,
+            processDefinitionId: query.name && containing(query.name),
+            tenantId: query.tenant,
+        };
+        const page = { ...pageAt(query), sort: { field: 'processDefinitionId' } };
+        const found = await reader.search(bundles.definitionsPath, filter, page);
+        const items = found.items.filter(bundle => !bundles.isHelper(bundle));
+        const last = await bundles.lastRuns(reader, items, {}, console.data?.last);
+        return { items, page: found.page, length: found.items.length, last };
     },
     actions: console => editorLink(console, t('bundles.new'), 'new-bundle'),
     columns: console => [

@@ -8,8 +8,8 @@ import { choice, heading, link, table } from '../parts.mjs';
 import { beginning, linkToItem, tenantColumn } from '../resources.mjs';
 import { t } from '../text.mjs';
 
-async function load(reader, { route: { query } }) {
-    const bundles = await allBundles(reader);
+async function load(reader, { kept, route: { query } }) {
+    const bundles = await allBundles(reader, kept);
     const chosen = query.bundle ? [{ processDefinitionId: query.bundle }] : bundles;
     const filter = { ...(Object.hasOwn(runFilters, query.state) && runFilters[query.state]), tenantId: query.tenant };
     return { bundles, runs: await searchRuns(reader, chosen, filter, pageAt(query, 'processInstanceKey')) };

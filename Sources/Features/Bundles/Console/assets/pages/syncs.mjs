@@ -27,7 +27,7 @@ const list = {
     async load(reader, console) {
         const { tenant } = console.route.query;
         const kept = (console.local.kept ??= {});
-        const all = (await allSyncs(reader, kept)).filter(sync => !tenant || sync.tenantId === tenant);
+        const all = (await allSyncs(reader, console.kept)).filter(sync => !tenant || sync.tenantId === tenant);
         const chosen = resources.chooseByName(all, console);
         return { ...chosen, items: await withRuns(reader, chosen.items, kept) };
     },
@@ -57,7 +57,7 @@ async function load(reader, console) {
         sync.tenantId === resources.tenantOf(console) &&
         (!query.step || sync.step === query.step);
     const operation = await operationOf(reader, query.run, console.data?.operation);
-    const [item] = await withRuns(reader, (await allSyncs(reader, kept)).filter(isShown).slice(0, 1), kept);
+    const [item] = await withRuns(reader, (await allSyncs(reader, console.kept)).filter(isShown).slice(0, 1), kept);
     return { item, operation };
 }
 

@@ -7,8 +7,8 @@ import { t } from '../text.mjs';
 
 const shownRows = 6;
 
-async function load(reader) {
-    const bundles = await allBundles(reader);
+async function load(reader, { kept }) {
+    const bundles = await allBundles(reader, kept);
     const failed = await searchRuns(reader, bundles, runFilters.failed, { limit: shownRows, sort: newestFirst });
     const keys = failed.items.map(run => run.processInstanceKey);
     const filter = { state: 'ACTIVE', processInstanceKey: { $in: keys } };

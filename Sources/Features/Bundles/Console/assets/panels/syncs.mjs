@@ -23,6 +23,6 @@ function view(syncs, { now }) {
 }
 
 export default {
-    load: async (reader, _, kept) => withRuns(reader, await allSyncs(reader, kept), kept),
+    load: async (reader, console, kept) => withRuns(reader, await allSyncs(reader, console.kept), kept),
     view,
 };

@@ -42,10 +42,9 @@ const list = {
     hint: 'types.hint',
     empty: 'types.empty',
     example: 'thalweg deploy customer.schema.json',
-    async load(reader, console) {
-        const { items } = await reader.get(resources.ownPath(resources.tenantOf(console))`/types`);
-        return resources.chooseByName(items, console);
-    },
+    isListing: true,
+    load: (reader, console) =>
+        reader.get(resources.ownPath(resources.tenantOf(console), resources.listingAt(console))`/types`),
     actions: console => mayDeploy(console) && formButton(console, addition(console)),
     columns: console => [
         resources.nameColumn(console, 'types'),

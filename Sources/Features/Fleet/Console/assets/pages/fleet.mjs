@@ -16,15 +16,16 @@ const askedAtOnce = 3;
 const shownAlarms = 3;
 
 /** @param {string | null} cluster */
-async function lookAt(cluster) {
+async function lookAt(cluster, kept) {
     const ask = name => probe(`/thalweg/v1/${name}`, undefined, { cluster, time: patience });
     try {
         const [about, status] = [await ask('about'), await ask('cluster/status')];
         const look = { about, data: { ...status, alarms: await ask('alarms') }, nodes: (await ask('nodes')).items };
-        const search = (path, filter, page) => probe(path, { filter, page }, { cluster, time: patience });
+        const search = (path, filter, { sort, ...page }) =>
+            probe(path, { filter, page, sort: sort && [sort] }, { cluster, time: patience });
         // A cluster without a majority still has lights.
-        const failed = look.data.alarms.noQuorum ? undefined : await countFailedRuns({ search }).catch(() => {});
-        return { ...look, failed };
+        if (look.data.alarms.noQuorum) return look;
+        return { ...look, failed: await countFailedRuns({ search }, kept).catch(() => {}) };
     } catch (error) {
         return { error };
     }
@@ -43,7 +44,7 @@ async function lookAtAll(console, names) {
         const [name] = names.filter(isDue).sort((a, b) => (asked.get(a) ?? 0) - (asked.get(b) ?? 0));
         if (name === undefined || console.data?.names.join() !== names.join()) break;
         asked.set(name, Infinity);
-        looks.set(name, await lookAt(name));
+        looks.set(name, await lookAt(name, (local[`kept ${name}`] ??= {})));
         asked.set(name, Date.now());
         console.draw();
     }

@@ -4,6 +4,7 @@ import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { formButton } from '../forms.mjs';
 import { button, dialog, facts, heading, moment, nothing, word } from '../parts.mjs';
+import { pollTime } from '../resources.mjs';
 import { steersCluster } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
@@ -127,4 +128,4 @@ const view = console => [
     console.data.items.map(plugin => pluginCard(console, plugin)),
 ];
 
-export default { title: () => t('page.plugins'), load: reader => reader.get(path), view, every: 2_000 };
+export default { title: () => t('page.plugins'), load: reader => reader.get(path), view, every: pollTime };

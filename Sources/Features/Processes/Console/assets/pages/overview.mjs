@@ -184,5 +184,6 @@ export default {
     view,
     every: sampleTime,
     quiet: sampleTime,
+    pace: 600,
     news: () => [['kind', 'instance,incident,task']],
 };

@@ -7,8 +7,13 @@ import { fetchPanel, panels } from '../pages.mjs';
 import { card } from '../parts.mjs';
 import { t } from '../text.mjs';
 
+/** How much longer a pause is than the load before it. */
+const restAfterLoad = 3;
+
 async function refresh(console, name, state) {
-    if (state.isLoading || performance.now() < state.dueAt) return;
+    state.isDue = state.isLoading;
+    if (state.isLoading || state.timer) return;
+    const [{ local }, begin] = [console, performance.now()];
     state.isLoading = true;
     try {
         const panel = await fetchPanel(name);
@@ -16,8 +21,15 @@ async function refresh(console, name, state) {
     } catch (error) {
         Object.assign(state, { error });
     }
-    Object.assign(state, { isLoading: false, dueAt: performance.now() + (state.panel?.every ?? 0) });
+    state.isLoading = false;
     console.draw();
+    const [every, length] = [state.panel?.every, performance.now() - begin];
+    if (state.error || !(every || state.isDue)) return;
+    const again = () => {
+        state.timer = undefined;
+        if (console.local === local && !console.isLocked && !document.hidden) refresh(console, name, state);
+    };
+    state.timer = setTimeout(again, Math.max((every ?? 0) - length, length * restAfterLoad));
 }
 
 export function loadPanels(console) {

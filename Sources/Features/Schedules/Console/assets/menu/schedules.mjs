@@ -2,6 +2,9 @@
 
 import { seesInstances } from '../rights.mjs';
 
-export const pages = [{ name: 'schedules', isFor: seesInstances, section: 'jobs', order: 30, key: 's' }];
+export const pages = [
+    { name: 'schedules', isFor: seesInstances, section: 'jobs', order: 30, key: 's' },
+    { name: 'calendars', isFor: seesInstances, section: 'jobs', order: 35 },
+];
 
 export const panels = [{ name: 'schedules', isFor: seesInstances, order: 20 }];

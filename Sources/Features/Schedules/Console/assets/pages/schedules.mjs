@@ -135,12 +135,12 @@ function runs(console) {
 
 function view(console, schedule) {
     const { data, now } = console;
-    const { definition, processDefinitionId: process } = schedule;
+    const { definition, calendar, tenantId, processDefinitionId: process } = schedule;
     const overview = facts([
         [t('schedules.process'), link(process, linkTo('instances', undefined, { process, state: 'all' }))],
         [t('schedules.next'), schedule.nextRunDate && moment(schedule.nextRunDate, now)],
         [t('schedules.zone'), definition.timeZone],
-        [t('schedules.calendar'), schedule.calendar],
+        [t('schedules.calendar'), calendar && link(calendar, resources.linkToItem('calendars', calendar, tenantId))],
         [t('column.running'), count(schedule.runningRuns)],
         [t('runstate.QUEUED'), count(schedule.queuedRuns)],
         [t('column.changed'), moment(schedule.changeDate, now)],

@@ -2,7 +2,7 @@
 
 import { allOf } from '../api.mjs';
 import { figure, moment, stateSign } from '../parts.mjs';
-import { nameColumn, tableCard, textColumn } from '../resources.mjs';
+import { nameColumn, pollTime, tableCard, textColumn } from '../resources.mjs';
 import { t } from '../text.mjs';
 
 const shownRows = 6;
@@ -79,4 +79,4 @@ function view(data, console) {
     };
 }
 
-export default { load, view };
+export default { load, view, every: pollTime };

@@ -68,6 +68,27 @@ export const scheduleTexts = {
         'Its list of runs is deleted too. Instances that it has started go on.',
         'Seine Liste der Läufe wird mit gelöscht. Gestartete Instanzen laufen weiter.',
     ],
+    'page.calendars': ['Calendars', 'Kalender'],
+    'calendars.hint': [
+        'Working days and holidays. A schedule with a calendar skips or moves its runs on other days.',
+        'Arbeitstage und Feiertage. Ein Zeitplan mit Kalender überspringt oder verschiebt Läufe an freien Tagen.',
+    ],
+    'calendars.empty': [
+        'There are no calendars yet. Add one here, or import an iCalendar file:',
+        'Noch gibt es keine Kalender. Legen Sie hier einen an, oder importieren Sie eine iCalendar-Datei:',
+    ],
+    'calendars.add': ['Add a calendar', 'Kalender anlegen'],
+    'calendars.edit-hint': [
+        'The change affects all schedules that follow this calendar.',
+        'Die Änderung betrifft alle Zeitpläne, die diesem Kalender folgen.',
+    ],
+    'calendars.definition-hint': [
+        'A holiday has "yearly": "12-25", "easter": -2, or "date": "2027-08-02" with an optional "through".',
+        'Ein Feiertag hat "yearly": "12-25", "easter": -2 oder "date": "2027-08-02", auch mit "through".',
+    ],
+    'calendars.workdays': ['Working days', 'Arbeitstage'],
+    'calendars.holidays': ['Holidays', 'Feiertage'],
+    'calendars.unused': ['No schedule follows it.', 'Kein Zeitplan folgt ihm.'],
     'schedules.figure': ['late or missed', 'verspätet oder verpasst'],
     'schedules.late': ['Late and missed runs', 'Verspätete und verpasste Läufe'],
     'schedules.day': ['Next 24 hours', 'Nächste 24 Stunden'],

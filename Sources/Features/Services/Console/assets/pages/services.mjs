@@ -3,16 +3,16 @@
 import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
-import { formButton } from '../forms.mjs';
+import { askLoaded, formButton } from '../forms.mjs';
 import { codeColumn, instanceColumn } from '../lists.mjs';
-import { columns, stateSign, word } from '../parts.mjs';
+import { button, columns, stateSign, word } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { may } from '../rights.mjs';
 import { t } from '../text.mjs';
 import { typedObject, variablesInput } from './variables.mjs';
 
-const pageLimit = 20;
 const shownBindings = 10;
+const shownProviders = 200;
 const firstDescription = `inputs: {guests: integer}
 outputs: {table: string}
 providers:
@@ -22,17 +22,8 @@ providers:
 const nameOf = item => item.description;
 const mayDeploy = console => may(console, 'RESOURCE CREATE');
 
-async function allDescriptions(reader, tenantId) {
-    const items = [];
-    let after;
-    for (let page = 0; page < pageLimit; page += 1) {
-        const found = await reader.ask('/thalweg/v1/services/listing', { tenantId, after });
-        items.push(...found.items);
-        after = found.next;
-        if (!after) break;
-    }
-    return items;
-}
+const listing = (reader, console, page) =>
+    reader.ask('/thalweg/v1/services/listing', { tenantId: resources.tenantOf(console), ...page });
 
 const addition = console => ({
     title: t('services.add'),
@@ -48,23 +39,25 @@ const addition = console => ({
     done: t('resource.deployed'),
 });
 
-/** The server does not give out the file of a description, so it cannot be edited in place. */
-const replacement = (console, item) => ({
-    title: t('objects.upload-version'),
-    confirm: t('resource.deploy'),
-    text: t('services.edit-hint'),
-    fields: [{ name: 'file', label: t('services.description'), type: 'file' }],
-    send: ({ file }) => resources.deployText(`${nameOf(item)}.service.yaml`, file, resources.tenantOf(console)),
-    done: t('resource.deployed'),
-});
+function editButton(console, item) {
+    const form = value => ({
+        title: t('resource.edit', { name: nameOf(item) }),
+        confirm: t('resource.deploy'),
+        text: t('services.edit-hint'),
+        fields: [{ name: 'text', label: t('services.description'), type: 'lines', rows: 14, value }],
+        send: ({ text }) => resources.deployText(`${nameOf(item)}.service.yaml`, text, resources.tenantOf(console)),
+        done: t('resource.deployed'),
+    });
+    return button(t('edit'), () => askLoaded(console, () => resources.deployedText(item.resourceKey), form));
+}
 
 const list = {
     hint: 'services.hint',
     empty: 'services.empty',
     example: 'thalweg deploy restaurant.service.yaml',
     key: nameOf,
-    load: async (reader, console) =>
-        resources.chooseByName(await allDescriptions(reader, resources.tenantOf(console)), console, nameOf),
+    isListing: true,
+    load: (reader, console) => listing(reader, console, resources.listingAt(console)),
     actions: console => mayDeploy(console) && formButton(console, addition(console)),
     columns: console => [
         resources.nameColumn(console, 'services', nameOf),
@@ -77,8 +70,8 @@ const list = {
 
 async function load(reader, console) {
     const tenantId = resources.tenantOf(console);
-    const item = (await allDescriptions(reader, tenantId)).find(one => nameOf(one) === console.route.key);
-    if (!item) return {};
+    const [item] = (await listing(reader, console, { prefix: console.route.key, limit: 1 })).items;
+    if (!item || nameOf(item) !== console.route.key) return {};
     const newest = { limit: shownBindings, sort: { field: 'bindingKey', order: 'DESC' } };
     const filter = { description: item.description, tenantId };
     return { item, bindings: (await reader.search('/thalweg/v1/service-bindings/search', filter, newest)).items };
@@ -108,7 +101,7 @@ const trialCard = ({ candidates, reason, warning }) =>
     resources.tableCard(
         {
             title: t('services.selection'),
-            items: candidates,
+            items: candidates.slice(0, shownProviders),
             key: candidate => `${candidate.description} ${candidate.provider}`,
             columns: [
                 resources.textColumn(t('services.provider'), candidate => candidate.provider),
@@ -119,10 +112,10 @@ const trialCard = ({ candidates, reason, warning }) =>
         h('p', { class: 'more', role: 'status' }, [reason, warning].filter(Boolean).join(' ')),
     );
 
-const providers = item =>
+const providers = ({ providers: all }) =>
     resources.tableCard({
-        title: t('services.providers'),
-        items: item.providers,
+        title: t(all.length > shownProviders ? 'services.first' : 'services.providers', { count: shownProviders }),
+        items: all.slice(0, shownProviders),
         key: provider => provider.name,
         isWide: true,
         columns: [
@@ -169,7 +162,7 @@ const bindings = items =>
 const view = (console, item) => ({
     below: [`${t('column.version')} ${item.version}`, item.summary].filter(Boolean).join(' · '),
     actions: [
-        mayDeploy(console) && formButton(console, replacement(console, item)),
+        mayDeploy(console) && editButton(console, item),
         may(console, 'EXPRESSION EVALUATE') && formButton(console, trial(console, item)),
     ],
     body: [

@@ -19,6 +19,7 @@ export const serviceTexts = {
     'services.service': ['Service', 'Dienst'],
     'services.summary': ['Summary', 'Zusammenfassung'],
     'services.providers': ['Providers', 'Anbieter'],
+    'services.first': ['The first {count} providers', 'Die ersten {count} Anbieter'],
     'services.provider': ['Provider', 'Anbieter'],
     'services.priority': ['Priority', 'Priorität'],
     'services.price': ['Price', 'Preis'],

@@ -59,12 +59,30 @@ function subscriptionForm(console, old) {
     };
 }
 
+const newSecret = () => `whsec_${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))))}`;
+
+const secretForm = (console, subscription) => ({
+    title: t('subscriptions.replace-secret'),
+    text: t('subscriptions.replace-hint'),
+    fields: [{ name: 'given', label: t('subscriptions.secret'), type: 'password', isOptional: true }],
+    async send({ given }) {
+        // The request replaces all settings.
+        const { types, source, subject, filter, lagAlarm, webhook } = await new Reader().get(pathOf(subscription));
+        const secret = given.trim() || newSecret();
+        const settings = { types, source, subject, filter, lagAlarm, webhook: { ...webhook, secret } };
+        await command('PUT', pathOf(subscription), settings);
+        return !given.trim() && secret;
+    },
+    done: t('resource.saved'),
+    then: secret => secret && console.ask(secretDialog(secret)),
+});
+
 const list = {
     hint: 'subscriptions.hint',
     empty: 'subscriptions.empty',
     example: "thalweg subscriptions create audit --type 'thalweg.instance.*'",
-    load: async (reader, console) =>
-        resources.chooseByName(await subscriptionsOf(reader, resources.tenantOf(console)), console),
+    isListing: true,
+    load: (reader, console) => subscriptionsOf(reader, resources.tenantOf(console), resources.listingAt(console)),
     actions: console => formButton(console, subscriptionForm(console), { kind: 'primary' }),
     columns(console) {
         const { name, state, lag, dead } = subscriptionColumns(console);
@@ -155,6 +173,7 @@ function actions(console, subscription) {
         resources.deleteButton(console, name, t('subscriptions.delete-question'), remove),
         owns(console, subscription) &&
             formButton(console, subscriptionForm(console, subscription), { label: t('edit') }),
+        owns(console, subscription) && subscription.webhook && formButton(console, secretForm(console, subscription)),
         seek,
         state === 'ACTIVE' && failure && act('subscriptions.retry', '/resumption', 'resource.resumed'),
         state === 'PAUSED'

@@ -1,6 +1,6 @@
 // How far the subscriptions lag, for the overview.
 
-import { tableCard } from '../resources.mjs';
+import { pollTime, tableCard } from '../resources.mjs';
 import { isBehind, subscriptionColumns, subscriptionsOf } from '../subscriptions.mjs';
 import { t } from '../text.mjs';
 
@@ -11,7 +11,9 @@ const needsOperator = one => isBehind(one) || one.deadLetters > 0 || one.state =
 
 async function load(reader, { about }) {
     const all = [];
-    for (const id of about.caller.tenantIds.slice(0, tenantLimit)) all.push(...(await subscriptionsOf(reader, id)));
+    for (const id of about.caller.tenantIds.slice(0, tenantLimit)) {
+        all.push(...(await subscriptionsOf(reader, id, { sort: 'urgency', limit: 2 * shownRows })).items);
+    }
     return all.sort((a, b) => needsOperator(b) - needsOperator(a) || b.lagSeconds - a.lagSeconds);
 }
 
@@ -26,5 +28,4 @@ function view(all, console) {
     return all.some(needsOperator) ? { urgent: shown } : { cards: shown };
 }
 
-// The server reads events to find each lag.
-export default { load, view, every: 3_000 };
+export default { load, view, every: pollTime };

@@ -39,6 +39,11 @@ export const subscriptionTexts = {
     'subscriptions.alarm': ['Alarm at a lag of', 'Alarm ab einem Rückstand von'],
     'subscriptions.from': ['Begin at', 'Beginn'],
     'subscriptions.secret': ['Secret of the webhook', 'Geheimnis des Webhooks'],
+    'subscriptions.replace-secret': ['Replace the secret', 'Geheimnis ersetzen'],
+    'subscriptions.replace-hint': [
+        'From now on, events are signed with the new secret. Enter one (whsec_…), or leave it empty to get one.',
+        'Ereignisse werden dann mit dem neuen Geheimnis signiert. Ohne Eingabe (whsec_…) wird eines erzeugt.',
+    ],
     'subscriptions.secret-hint': [
         'The receiver verifies signatures with it. Copy it now: it is not shown again.',
         'Damit prüft der Empfänger die Signaturen. Kopieren Sie es jetzt: Es wird nicht wieder gezeigt.',

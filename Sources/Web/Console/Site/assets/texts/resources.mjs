@@ -21,6 +21,7 @@ export const resourceTexts = {
     'resource.settings': ['Settings', 'Einstellungen'],
     'resource.reason': ['Reason', 'Grund'],
     'resource.value': ['Value', 'Wert'],
+    'resource.prefix': ['Name begins with', 'Name beginnt mit'],
     'resource.all': ['All', 'Alle'],
     'resource.exists': [
         '{name} exists already. Edit it, or choose another name.',
