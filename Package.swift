@@ -252,9 +252,10 @@ let targets: [Target] = [
     .tests(
         "Cluster/StateStoreTests",
         uses: [
-            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Identifiers", "Identity", "InstalledFeatures", "JSON",
-            "Node", "Objects", "PlainState", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules",
-            "SimulatedDisk", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "Tiers",
+            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Connectors", "Identifiers", "Identity",
+            "InstalledFeatures", "JSON", "Node", "Objects", "PlainState", "Plugins", "ProcessEngine", "Randomness",
+            "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite", "StateMachine", "StateStore", "Subscriptions",
+            "TestCatalogue", "Tiers",
         ],
         exclude: ["Golden"]
     ),
@@ -512,7 +513,8 @@ let targets: [Target] = [
         named: "DataTypesFeature",
         uses: [
             "BPMNModel", "CDataTypesConsole", "CommandLineClient", "Console", "DataTypesCommands", "FeatureKit",
-            "Gateway", "HTTPAPI", "JSON", "JSONSchema", "Objects", "ProcessEngine", "ProcessesFeature", nioHTTP1,
+            "Gateway", "HTTPAPI", "JSON", "JSONSchema", "Objects", "ProcessEngine", "ProcessesFeature", "Subscriptions",
+            nioHTTP1,
         ]
     ),
     .library(
@@ -697,8 +699,9 @@ let targets: [Target] = [
         named: "PluginsFeature",
         uses: [
             "CommandLineClient", "Console", "CPluginKit", "CPluginsConsole", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "JSON", "ObjectsFeature", "PluginHost", "PluginManifest", "Plugins", "PluginsCommands",
-            "PluginStore", "ProcessKit", "StateMachine", argumentParser, lifecycle, logging, nioHTTP1,
+            "Identifiers", "JSON", "Node", "ObjectsFeature", "PluginHost", "PluginManifest", "Plugins",
+            "PluginsCommands", "PluginStore", "ProcessKit", "StateMachine", argumentParser, lifecycle, logging,
+            nioHTTP1,
         ]
     ),
     .library(
@@ -896,9 +899,9 @@ let targets: [Target] = [
     .tests(
         "Features/ProcessEngineTests",
         uses: [
-            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "FEEL",
-            "Identifiers", "Identity", "Objects", "ProcessEngine", "Randomness", "Records", "Runners", "Schedules",
-            "SQLite", "StateMachine", "StateStore", "TestCatalogue", "Tiers",
+            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "Connectors",
+            "FEEL", "Identifiers", "Identity", "Objects", "Plugins", "ProcessEngine", "Randomness", "Records",
+            "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions", "TestCatalogue", "Tiers",
         ],
         exclude: ["Golden", "Models"]
     ),
@@ -981,8 +984,8 @@ let targets: [Target] = [
     .library(
         "TestKits/TestCatalogue",
         uses: [
-            "Alarms", "ClusterState", "Identifiers", "Identity", "Objects", "ProcessEngine", "Runners", "Schedules",
-            "SQLite", "StateMachine", "StateStore",
+            "Alarms", "Changes", "ClusterState", "Connectors", "Identifiers", "Identity", "Objects", "Plugins",
+            "ProcessEngine", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions",
         ]
     ),
     .library("TestKits/Tiers"),

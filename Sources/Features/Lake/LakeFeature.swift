@@ -17,6 +17,7 @@ package struct LakeFeature: Feature {
         let settings = try node.configuration.options[LakeOptions.self]?.settings { [clock = node.clock] in
             clock.now.rawValue
         }
-        return settings.map { LakeService(node, $0) }
+        guard let settings else { return MissingLake(node: node) }
+        return LakeService(node, settings)
     }
 }

@@ -3,6 +3,7 @@ package import CommandLineClient
 package import Console
 import FeatureKit
 package import HTTPAPI
+package import Node
 import Plugins
 import PluginsCommands
 package import StateMachine
@@ -18,4 +19,6 @@ package struct PluginsFeature: Feature {
     package var console: ConsoleFiles? { ConsoleFiles(pluginsConsoleFiles) }
 
     package var commands: Subcommands { [.jobs: [PluginsCommand.self]] }
+
+    package func nodeService(on node: NodeContext) -> (any NodeService)? { PluginChanges() }
 }

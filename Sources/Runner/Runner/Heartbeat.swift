@@ -12,11 +12,16 @@ final class Heartbeat: Sendable {
     private let settings: RunnerSettings
     private let connection: ServerConnection
     private let name: String
-    private let token = (0..<2).map { _ in String(UInt64.random(in: 0...UInt64.max), radix: 36) }.joined()
+    private let token = Heartbeat.newToken()
     private let pause = Atomic(false)
 
     init(_ settings: RunnerSettings, connection: ServerConnection, name: String) {
         (self.settings, self.connection, self.name) = (settings, connection, name)
+    }
+
+    /// Identifies this process to the cluster. No other worker can guess it.
+    static func newToken() -> String {
+        (0..<2).map { _ in String(UInt64.random(in: 0...UInt64.max), radix: 36) }.joined()
     }
 
     var isPaused: Bool { self.pause.load(ordering: .relaxed) }

@@ -23,6 +23,7 @@ final class PluginKeeper: Sendable {
     let connection: ServerConnection
     let jobs: BuiltInJobs
     private let name: String
+    private let token = Heartbeat.newToken()
     /// Also older versions that finish their jobs. Nil until the cluster has answered.
     private let plugins = Mutex<[KeptPlugin]?>(nil)
 
@@ -37,42 +38,58 @@ final class PluginKeeper: Sendable {
 
     /// Returns after the first interrupt, when the running jobs have ended.
     func run(_ worker: @escaping Worker, interrupts: AsyncStream<Int32>) async {
-        let polling = Task { await self.keepPolling(worker) }
-        for await _ in interrupts { break }
-        polling.cancel()
-        await polling.value
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.keepPolling(worker) }
+            group.addTask { await self.keepReporting() }
+            for await _ in interrupts { break }
+            group.cancelAll()
+        }
         let all = self.all
         for plugin in all { plugin.retire() }
         for plugin in all { await plugin.waitForEnd() }
-        if !all.isEmpty { _ = await Task { await self.poll(reporting: []) }.value }
+        if !all.isEmpty { _ = await Task { await self.poll(reporting: [], timeout: .seconds(2)) }.value }
     }
 
+    /// The server holds each poll until the plug-ins change, or for half a minute.
     private func keepPolling(_ worker: @escaping Worker) async {
-        var (reported, reportedAt) = ([JSONValue](), Attempt.now)
-        var (isRefused, askedAt) = (false, Int64.min / 2)
+        var (revision, pause) = (String?.none, Duration.zero)
+        repeat {
+            let response = await self.poll(after: revision, timeout: .seconds(revision == nil ? 10 : 40))
+            let isRefused = [401, 403, 404, 405].contains(response?.status ?? 0)
+            if isRefused { self.plugins.withLock { $0 = $0 ?? [] } }
+            pause = isRefused ? Self.refusedInterval : .seconds(1)
+            guard response?.status == 200, let answer = try? response?.document(),
+                let items = answer.member("items")?.arrayValue
+            else { continue }
+            (revision, pause) = (answer.text("revision"), .milliseconds(250))
+            self.adopt(items, worker)
+        } while (try? await Task.sleep(for: pause)) != nil
+    }
+
+    /// Sends nothing while there are no plug-ins.
+    private func keepReporting() async {
+        var (reported, reportedAt, pause) = ([JSONValue](), Attempt.now, Duration.zero)
         repeat {
             self.plugins.withLock { $0?.removeAll(where: \.hasEnded) }
             let (states, now) = (self.all.map(\.report), Attempt.now)
-            let isDue = states != reported || !states.isEmpty && now - reportedAt >= Self.reportInterval
-            // A change is reported at once, unless the server has not accepted the last one.
-            guard now - askedAt >= 1_000 || isDue && reportedAt >= askedAt else { continue }
-            askedAt = now
-            let response = await self.poll(reporting: isDue ? states : nil)
-            isRefused = [401, 403, 404, 405].contains(response?.status ?? 0)
-            if isRefused { self.plugins.withLock { $0 = $0 ?? [] } }
-            guard response?.status == 200, let items = (try? response?.document())?.member("items")?.arrayValue else {
-                continue
+            pause = .milliseconds(250)
+            guard states != reported || !states.isEmpty && now - reportedAt >= Self.reportInterval else { continue }
+            // Not cancelled with this task: it could arrive after the last report, and list the runner again.
+            switch await Task(operation: { await self.poll(reporting: states, timeout: .seconds(5))?.status }).value {
+            case 200: (reported, reportedAt) = (states, now)
+            case 401, 403: pause = Self.refusedInterval
+            default: pause = .seconds(1)
             }
-            if isDue { (reported, reportedAt) = (states, now) }
-            self.adopt(items, worker)
-        } while (try? await Task.sleep(for: isRefused ? Self.refusedInterval : .milliseconds(250))) != nil
+        } while (try? await Task.sleep(for: pause)) != nil
     }
 
-    private func poll(reporting states: [JSONValue]?) async -> ServerResponse? {
-        var body = JSONFields(texts: ["runner": self.name])
+    private func poll(after revision: String? = nil, reporting states: [JSONValue]? = nil, timeout: Duration) async
+        -> ServerResponse?
+    {
+        var body = JSONFields(texts: ["runner": self.name, "token": self.token, "after": revision])
         body["states"] = states.map { .array($0) }
         var request = APIRequest(.post, "plugins", "poll", root: APIRequest.ownRoot, body: body, about: "the plug-ins")
-        (request.timeout, request.isForAllTenants) = (.seconds(states == [] ? 2 : 10), true)
+        (request.timeout, request.isForAllTenants) = (timeout, true)
         return try? await self.connection.exchange(request)
     }
 

@@ -59,7 +59,7 @@ enum FormattedDisks {
                 snapshot: isFounder ? Founding.snapshot(members) : SnapshotMetadata()
             )
             let options = StateOptions(cacheBytes: 512 << 10, vfs: disk.name)
-            let state = try SQLiteState(folder: SimulatedHost.folder(number, 0), options: options)
+            let state = try SQLiteState(folder: SimulatedHost.folder(number, 0), schema: .simulated, options: options)
             guard isFounder else { continue }
             try Founding.prepare(state, members: members) { state in
                 try state.foundInstanceGroups(kind.groups.count - 1, in: number)

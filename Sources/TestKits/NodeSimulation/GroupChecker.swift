@@ -306,7 +306,7 @@ final class GroupChecker {
         var time: GroupTime = 0
         try BatchEntry.decode(
             entry.payload,
-            by: .installed,
+            by: .simulated,
             header: { header in
                 time = header.time
                 self.events.begin(header, report: self.report)

@@ -71,7 +71,7 @@ final class HostedGroup {
         self.generation = status.stateGeneration
         host.removeGenerations(of: number, but: self.generation)
         let folder = SimulatedHost.folder(number, self.generation)
-        let state = try SQLiteState(folder: folder, options: host.stateOptions)
+        let state = try SQLiteState(folder: folder, schema: .simulated, options: host.stateOptions)
         // A founder of an added group may have ended between the beginning of its log and that of its state.
         if Int(number.rawValue) > host.options.foundedGroups, status.stateGeneration == 0,
             status.snapshot.index == Founding.index
@@ -110,7 +110,7 @@ final class HostedGroup {
         let replica = try Replica(
             raft: RaftNode(configuration: configuration, storage: self.reader),
             state: state,
-            machine: GroupMachine(group: number, environment: environment),
+            machine: GroupMachine(group: number, catalogue: .simulated, environment: environment),
             marker: self.marker,
             limits: limits
         )
@@ -173,7 +173,8 @@ final class HostedGroup {
         self.host.disk.removeDatabase(target)
         defer { self.host.disk.removeDatabase(target) }
         guard let live = self.state.file else { throw SimulatedHostError.noFile }
-        let summary = try SnapshotMaker.copyDatabase(from: live, to: StateFile(path: target, vfs: live.vfs))
+        let copy = StateFile(path: target, schema: .simulated, vfs: live.vfs)
+        let summary = try SnapshotMaker.copyDatabase(from: live, to: copy)
         let manifest = SnapshotManifest(
             group: self.number,
             schemaLevel: summary.schemaLevel,
@@ -194,7 +195,7 @@ final class HostedGroup {
         do {
             try self.host.place(item, of: self.number, as: next, beside: self.generation)
             let folder = SimulatedHost.folder(self.number, next)
-            return (next, try SQLiteState(folder: folder, options: self.host.stateOptions))
+            return (next, try SQLiteState(folder: folder, schema: .simulated, options: self.host.stateOptions))
         } catch {
             let isFull = (error as? SQLiteError)?.isDiskFull ?? (error is SimulatedHostError)
             if isFull, self.host.isDiskFull, !self.host.disk.isOff { return nil }
@@ -217,7 +218,7 @@ final class HostedGroup {
 
     /// What is kept of the saved state's digest, and what follows from its rows.
     func recomputedDigest() throws -> (kept: StateDigest, found: StateDigest, at: LogIndex) {
-        let scan = try DigestScan(self.state.openReader())
+        let scan = try DigestScan(self.state.openReader(), schema: .simulated)
         var found: StateDigest?
         while found == nil { found = try scan.advance(rows: 1_000) }
         return (scan.expected, found ?? scan.expected, scan.position.appliedIndex)

@@ -414,7 +414,7 @@ final class SimulatedClients {
             }
         }
         for group in host.groups {
-            let found = try SQLiteState.recomputeDigest(try group.state.openReader())
+            let found = try SQLiteState.recomputeDigest(try group.state.openReader(), schema: .simulated)
             if found != group.replica.digest {
                 self.world.violation("group \(group.number) on \(host.id) has other rows than its digest says")
             }

@@ -393,7 +393,7 @@ final class SimulatedGateway {
     func proposed(_ work: StorageAppend, _ host: SimulatedHost, _ group: HostedGroup) {
         guard group.isLeader else { return }
         for entry in work.entries where entry.kind == .normal && !entry.payload.isEmpty {
-            _ = try? BatchEntry.decode(entry.payload, by: .installed) { event in
+            _ = try? BatchEntry.decode(entry.payload, by: .simulated) { event in
                 if self.world.options.has(.answersBeforeCommit), let record = event.as(RequestAnswered.self)?.request,
                     let answer = GatewayPlants.answer(record.receipt)
                 {

@@ -296,7 +296,8 @@ final class SimulatedHost {
         self.disk.removeDatabase(incoming)
         defer { self.disk.removeDatabase(incoming) }
         guard self.disk.store(item.bytes, as: incoming) else { throw SimulatedHostError.noSpace }
-        try SnapshotInstaller.prepare(StateFile(path: incoming, vfs: self.disk.name), as: item.manifest)
+        let file = StateFile(path: incoming, schema: .simulated, vfs: self.disk.name)
+        try SnapshotInstaller.prepare(file, as: item.manifest)
         let target = "\(Self.folder(group, next))/\(StateFile.name)"
         guard self.disk.store(self.disk.image.contents(of: incoming) ?? [], as: target) else {
             throw SimulatedHostError.noSpace

@@ -7,6 +7,7 @@ package import StateStore
 
 extension Schema {
     package static let installed = Schema(.installed)
+    package static let simulated = Schema(.simulated)
 }
 
 extension StateFile {

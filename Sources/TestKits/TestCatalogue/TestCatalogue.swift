@@ -1,17 +1,27 @@
 import Alarms
+import Changes
 import ClusterState
+import Connectors
 package import Identifiers
 import Identity
 import Objects
+import Plugins
 package import ProcessEngine
 import Runners
 import Schedules
 package import StateMachine
+import Subscriptions
 
 extension Catalogue {
-    /// The modules that tests and simulations run without a node and a web layer, in the order of `installedFeatures`.
-    /// A new module belongs here only if they use it.
+    /// The modules that tests run without a node and a web layer, in the order of `installedFeatures`. The event
+    /// stream is left out, because it would add its notes to every entry.
     package static let installed = Catalogue([
+        .processEngine, .changes, .services, .clusterState, .alarms, .identity, .runners, .connectors, .schedules,
+        .subscriptions, .objects, .plugins,
+    ])
+
+    /// Those of the simulator. Even an empty table changes what is written to disk, and so the course of every seed.
+    package static let simulated = Catalogue([
         .processEngine, .services, .clusterState, .alarms, .identity, .runners, .schedules, .objects,
     ])
 }

@@ -1,14 +1,17 @@
 import Alarms
 import ClusterState
+import Connectors
 import Foundation
 import Identifiers
 import Identity
 import Objects
+import Plugins
 import Randomness
 import Records
 import Runners
 import SQLite
 import Schedules
+import Subscriptions
 import TestCatalogue
 import Testing
 
@@ -386,6 +389,13 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(ObjectEntryRecord.blank)
     try state.insert(ObjectLockRecord.blank)
     try state.insert(ArrivalRecord.blank)
+    try state.insert(ChangeRecord(key: Sample.key(242), processInstanceKey: Sample.key(100)))
+    try state.insert(SecretRecord.blank)
+    try state.insert(EventSubscriptionRecord.blank)
+    try state.insert(DeadLetterRecord.blank)
+    try state.insert(SubscriptionsVersionRecord.blank)
+    try state.insert(PluginRecord.blank)
+    try state.insert(PluginReportRecord.blank)
 }
 
 /// Rows for the tables of feature level 1. Their digest is pinned, so rows of later levels go into `fillEverything`.

@@ -70,7 +70,7 @@ import Testing
         let forJobs = ["ACQUIRE_LOCK", "NOTE_CONNECTION_USE", "RELEASE_LOCKS"]
         let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "RENEW_UPLOAD"]
         let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "MOVE_SLOTS", "RETIRE_GROUP"]
-        #expect(forNodes == Set(others + forTriggers + forJobs + forUploads))
+        #expect(forNodes == Set(others + forTriggers + forJobs + forUploads + ["NOTE_DEAD_LETTER"]))
     }
 
     @Test func `a user has 100 tokens and no more`() throws {

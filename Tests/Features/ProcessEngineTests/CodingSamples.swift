@@ -403,7 +403,7 @@ enum CodingSamples {
     static let events: [(name: String, event: Event)] =
         [
             instructions, kinds, batches, deliveries, schedules, runnerEvents, objectEvents, slotEvents, decisions,
-            regionEvents, stateChangeEvents,
+            regionEvents, stateChangeEvents, changeEvents, secretEvents, subscriptionEvents, pluginEvents,
         ]
         .flatMap { $0 }.map { ($0.name, Event($0.event)) }
 

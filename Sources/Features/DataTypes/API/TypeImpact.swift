@@ -6,6 +6,7 @@ import JSONSchema
 import Objects
 import ProcessEngine
 import ProcessesFeature
+import Subscriptions
 
 /// What a new version of a type would change: its rules, who uses it, and the stored values that do not fit it.
 /// It reads page by page, so it holds up nobody, and it may miss a value that is written meanwhile.
@@ -72,6 +73,7 @@ final class TypeImpact {
         try await self.findTypes()
         try await self.findProcesses()
         try await self.findCollections()
+        try await self.findSubscriptions()
         return JSONValue(members: [
             "name": .string(self.name.name), "currentVersion": current?.name.version.map { .int(Int64($0)) } ?? .null,
             "compatible": .bool(changes.isEmpty), "breaking": .bool(!changes.isEmpty || self.misfitCount > 0),
@@ -178,6 +180,24 @@ final class TypeImpact {
                 try await self.check(values)
             }
         }
+    }
+
+    /// A published event has the data type of its own type's name, unless its publisher names another.
+    private func findSubscriptions() async throws {
+        var next: Key?
+        repeat {
+            let answer = try await self.call.submitAsNode(ListSubscriptions(tenantID: self.tenantID, after: next))
+            guard let page = answer.as(SubscriptionAnswer.self) else {
+                throw Call.unexpectedAnswer(ListSubscriptions.name)
+            }
+            for row in page.rows {
+                let filter = try EventFilter(row.settings)
+                for type in self.schemas.keys.sorted() where filter.names(type: type) {
+                    self.note("subscription", row.address.name, version: nil, type: type)
+                }
+            }
+            next = page.next
+        } while next != nil
     }
 
     // MARK: Stored values

@@ -89,8 +89,12 @@ extension Call {
         return reader
     }
 
-    /// Returns when the tables have all that was acknowledged before.
-    package func flushLake() async throws { _ = try await order(LakeOrder(.flush)) }
+    /// Returns when the tables have all that was acknowledged before. Callers who may not flush the lake share a
+    /// bounded rate of commits.
+    package func flushLake() async throws {
+        let mayFlush = access.map { $0.allows(.updateSystem) && $0.belongs(to: defaultTenantID) } ?? true
+        _ = try await order(LakeOrder(mayFlush ? .flush : .pacedFlush))
+    }
 
     fileprivate func order(_ order: LakeOrder) async throws -> JSONValue {
         guard let service = services[LakeService.self] else { throw Self.noLake }

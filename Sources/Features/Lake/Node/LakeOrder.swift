@@ -14,6 +14,8 @@ struct LakeOrder: PeerRequest {
         case compactAndVacuum = 3
         case erase = 4
         case resume = 5
+        /// A flush that may have to wait for its turn.
+        case pacedFlush = 6
     }
 
     static let kind: UInt8 = 227
@@ -29,7 +31,7 @@ struct LakeOrder: PeerRequest {
     var patience: Duration {
         switch action {
         case .status: .seconds(10)
-        case .flush, .resume: .seconds(120)
+        case .flush, .pacedFlush, .resume: .seconds(120)
         case .compact, .compactAndVacuum, .erase: .seconds(1_800)
         }
     }

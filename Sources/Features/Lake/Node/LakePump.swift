@@ -32,7 +32,7 @@ struct LakePump {
     mutating func run() async {
         var backOff = Duration.milliseconds(250)
         while service.isLeading, !Task.isCancelled {
-            let orders = service.takeOrders()
+            let orders = service.orders.withLock { $0.takeDue() }
             // Few large reads cost less than many small ones.
             var rest = min(settings.every / 10, .seconds(1))
             do {
@@ -45,7 +45,7 @@ struct LakePump {
                 for pending in orders { pending.finish(.failed(reason)) }
             }
             let deadline = ContinuousClock.now + rest
-            while rest > .zero, service.orders.withLock({ $0.isEmpty }),
+            while rest > .zero, !service.orders.withLock({ $0.isDue }),
                 await LakeService.pause(.milliseconds(25), before: deadline)
             {}
         }
@@ -111,7 +111,7 @@ struct LakePump {
 
     private static func carryOut(_ order: LakeOrder, with writer: LakeWriter) throws -> JSONValue {
         switch order.action {
-        case .status, .flush, .resume: return JSONValue(members: [:])
+        case .status, .flush, .pacedFlush, .resume: return JSONValue(members: [:])
         case .erase: return JSONValue(members: ["erasedRows": .int(Int64(try writer.erase(Set(order.keys))))])
         case .compact, .compactAndVacuum:
             var total = 0

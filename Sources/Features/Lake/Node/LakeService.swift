@@ -28,14 +28,13 @@ final class LakeService: NodeService {
 
     /// Beyond `--lake-every`, in milliseconds.
     private static let lagLimit: Int64 = 300_000
-    private static let orderLimit = 1_000
 
     let node: NodeContext
     let settings: LakeSettings
     let marker: LakeMarker
     /// Nil while another node is the writer.
     let progress = Mutex<Progress?>(nil)
-    let orders = Mutex<[PendingOrder]>([])
+    let orders = Mutex(OrderQueue())
     private let leads = Atomic(false)
     private let lag = Mutex<Int64?>(nil)
     private let neighbours = Mutex<(reader: EventReader?, health: (any HealthGateway)?)>((nil, nil))
@@ -74,14 +73,14 @@ final class LakeService: NodeService {
             var pump = LakePump(self, reader)
             await pump.run()
             progress.withLock { $0 = nil }
-            for pending in takeOrders() { pending.finish(.failed("Another node is becoming the writer. Try again")) }
+            for pending in orders.withLock({ $0.takeAll() }) {
+                pending.finish(.failed("Another node is becoming the writer. Try again"))
+            }
         } while (try? await Task.sleep(for: .milliseconds(100))) != nil
         await watching
     }
 
     // MARK: Orders
-
-    func takeOrders() -> [PendingOrder] { orders.withLock { exchange(&$0, with: []) } }
 
     /// Has the writer carry out an order, wherever it is.
     func perform(_ order: LakeOrder) async -> LakeAnswer {
@@ -106,11 +105,10 @@ final class LakeService: NodeService {
     private func performHere(_ order: LakeOrder) async -> LakeAnswer? {
         guard isLeading, let known = progress.withLock({ $0 }) else { return nil }
         guard order.action != .status else { return .done(await status(known)) }
-        let (pending, deadline) = (PendingOrder(order), ContinuousClock.now + order.patience)
-        guard orders.withLock({ $0.count }) < Self.orderLimit else {
+        let deadline = ContinuousClock.now + order.patience
+        guard let pending = orders.withLock({ $0.add(order) }) else {
             return .failed("Too many requests wait for the lake. Run 'thalweg lake status'")
         }
-        orders.withLock { $0.append(pending) }
         while await Self.pause(.milliseconds(10), before: deadline) {
             if let answer = pending.answer.withLock({ $0 }) { return answer }
         }

@@ -9,7 +9,7 @@ import PluginStore
 import Plugins
 import StateMachine
 
-/// Installing and enabling plug-ins, and what runners ask about them (`docs/guides/plugins.md`).
+/// Installing and enabling plug-ins (`docs/guides/plugins.md`).
 enum PluginRoutes {
     private static let path = "/thalweg/v1/plugins"
     private static let keeper = RouteNeed.cluster(.updateSystem)
@@ -70,25 +70,7 @@ enum PluginRoutes {
             let row = try await chosen(call, version: nil, digest: call.queryText("digest"))
             return try await call.content(of: call.packageObject(row.pluginID, digest: row.digest))
         },
-        Route(
-            .POST,
-            path + "/poll",
-            "Get the plug-ins to run, and report how they are",
-            needs: .oneOf([.work]),
-            audit: .job.readOnly,
-            takes: [
-                "runner": .name,
-                "states?": [
-                    [
-                        "digest": .name, "state": .words(PluginListing.runnerStates), "reason?": .text,
-                        "sandboxed": .boolean,
-                    ]
-                ],
-            ],
-            gives: ["items": [["id digest": .text]]],
-            note: "For runners",
-            handler: poll
-        ),
+        PluginPollRoute.route,
     ]
 
     /// The name of a rejected package may have any characters.
@@ -131,32 +113,6 @@ enum PluginRoutes {
         _ = try await call.submit(Command(SwitchPlugin(row.pluginID, to: row.digest)))
         (row.standing, row.reason) = (.enabled, nil)
         return .json(try await PluginListing(call).item(row))
-    }
-
-    @Sendable
-    private static func poll(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["runner", "states"])
-        let runner = Problem.shortened(try body.requiredString("runner"), to: 256)
-        let names = ["digest", "state", "reason", "sandboxed"]
-        if let given = try body.objects("states", allowed: names, limit: InstallPlugin.packageLimit) {
-            let states = try given.map { state -> JSONValue in
-                guard let word = try state.word("state", of: PluginListing.runnerStates) else {
-                    throw Problem.invalid("'state' is required")
-                }
-                return JSONValue(members: [
-                    "digest": .string(Problem.shortened(try state.requiredString("digest"), to: 64)),
-                    "state": .string(word), "sandboxed": .bool(try state.bool("sandboxed") ?? false),
-                    "reason": try state.string("reason").map { .string(String($0.unicodeScalars.prefix(800))) }
-                        ?? .null,
-                ])
-            }
-            let text = states.isEmpty ? nil : String(decoding: JSONValue.array(states).serialized(), as: UTF8.self)
-            _ = try await call.submitFurther(Command(ReportPlugins(runner: runner, states: text)))
-        }
-        let plugins = try await call.enabledPlugins().filter { !$0.manifest.command.isEmpty }
-        call.services[PluginServices.self]?.note(plugins)
-        let items = plugins.map { JSONValue(members: ["id": .string($0.manifest.id), "digest": .string($0.digest)]) }
-        return .json(JSONValue(members: ["items": .array(items)]))
     }
 }
 

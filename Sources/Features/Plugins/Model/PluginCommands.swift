@@ -127,18 +127,22 @@ package struct ReportPlugins: CommandKind, FieldCoded {
     package static let number: UInt16 = 2_903
     package static let name = "REPORT_PLUGINS"
     package static let since: FeatureLevel = 2
-    package static let blank = Self(runner: "", states: nil)
+    package static let blank = Self(runner: "", token: "", states: nil)
     package static let runnerLimit = 1_000
 
     private var runner: String
+    private var token: String
     private var states: String?
 
     /// - Parameter states: a JSON list; nil if it has no plug-ins.
-    package init(runner: String, states: String?) { (self.runner, self.states) = (runner, states) }
+    package init(runner: String, token: String, states: String?) {
+        (self.runner, self.token, self.states) = (runner, token, states)
+    }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("runner", &runner)
         try visitor.field("states", &states)
+        try visitor.field("token", &token)
     }
 
     package var group: GroupID { 1 }
@@ -151,14 +155,20 @@ package struct ReportPlugins: CommandKind, FieldCoded {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let rows = try transaction.state.rows(PluginReportRecord.self).scan(limit: Self.runnerLimit)
+        let own = rows.first { $0.runner == runner && $0.token == token }
         for row in rows
-        where row.runner == runner ? states == nil : row.reportedAt + PluginReportRecord.lifetime < transaction.now {
+        where row.key == own?.key ? states == nil : row.reportedAt + PluginReportRecord.lifetime < transaction.now {
             try transaction.emit(PluginReportRemoved(row.key))
         }
-        let own = rows.first { $0.runner == runner }
         guard let states, own != nil || rows.count < Self.runnerLimit else { return .done }
         let key = own?.key ?? transaction.newKey()
-        let row = PluginReportRecord(key: key, runner: runner, states: states, reportedAt: transaction.now)
+        let row = PluginReportRecord(
+            key: key,
+            runner: runner,
+            token: token,
+            states: states,
+            reportedAt: transaction.now
+        )
         try transaction.emit(PluginReportSaved(row))
         return .done
     }

@@ -59,6 +59,8 @@ package struct PluginReportRecord: Hashable, Sendable {
 
     package var key = Key(0)
     package var runner = ""
+    /// Random, and known only to the runner, so that no other can replace its report. No view has it.
+    package var token = ""
     /// A JSON list.
     package var states = ""
     package var reportedAt: GroupTime = 0
@@ -74,6 +76,7 @@ extension PluginReportRecord: Record {
         try visitor.field("runner", &runner)
         try visitor.field("states", &states)
         try visitor.field("reportedAt", &reportedAt)
+        try visitor.field("token", &token)
     }
 
     /// Reads a row of `View.pluginReport`.

@@ -74,9 +74,12 @@ package struct EventFilter: Sendable {
         return EventSelection(types: prefixes, access: access)
     }
 
+    /// Whether one of its patterns selects a type of event. False if it has none, and so takes all types.
+    package func names(type: String) -> Bool { types.contains { Self.matches(type, $0) } }
+
     /// - Parameter json: the whole event, which only a FEEL condition needs.
     package func matches(_ event: CloudEvent, json: () -> [UInt8]) -> Bool {
-        guard types.isEmpty || types.contains(where: { Self.matches(event.type, $0) }) else { return false }
+        guard types.isEmpty || names(type: event.type) else { return false }
         if let source, !Self.matches(event.source, source) { return false }
         if let subject, event.subject.map({ Self.matches($0, subject) }) != true { return false }
         guard let condition else { return true }

@@ -1,0 +1,81 @@
+import Gateway
+import HTTPAPI
+import JSON
+import NIOHTTP1
+import PluginManifest
+import PluginStore
+import Plugins
+import StateMachine
+
+/// Runners learn here which plug-ins to run, and report how they are.
+enum PluginPollRoute {
+    private static let patience = Duration.seconds(30)
+    private static let tokenBytes = 256
+
+    static let route = Route(
+        .POST,
+        "/thalweg/v1/plugins/poll",
+        "Get the plug-ins to run, and report how they are",
+        needs: .oneOf([.work]),
+        audit: .job.readOnly,
+        takes: [
+            "runner": .name, "token? after?": .name,
+            "states?": [
+                [
+                    "digest": .name, "state": .words(PluginListing.runnerStates), "reason?": .text,
+                    "sandboxed": .boolean,
+                ]
+            ],
+        ],
+        gives: ["items": [["id digest": .text]], "revision": .text],
+        note: "For runners. A report is replaced only by one with the same `token`. "
+            + "Waits up to 30 s while `after` is the current `revision`",
+        handler: poll
+    )
+
+    @Sendable
+    private static func poll(_ call: Call) async throws -> Response {
+        let body = try call.object(allowed: ["runner", "token", "after", "states"])
+        let runner = Problem.shortened(try body.requiredString("runner"), to: 256)
+        let (token, after) = (try body.string("token") ?? "", try body.string("after"))
+        guard token.utf8.count <= tokenBytes else {
+            throw Problem.invalid("'token' must have at most \(tokenBytes) bytes")
+        }
+        let names = ["digest", "state", "reason", "sandboxed"]
+        if let given = try body.objects("states", allowed: names, limit: InstallPlugin.packageLimit) {
+            let states = try given.map { state -> JSONValue in
+                guard let word = try state.word("state", of: PluginListing.runnerStates) else {
+                    throw Problem.invalid("'state' is required")
+                }
+                return JSONValue(members: [
+                    "digest": .string(Problem.shortened(try state.requiredString("digest"), to: 64)),
+                    "state": .string(word), "sandboxed": .bool(try state.bool("sandboxed") ?? false),
+                    "reason": try state.string("reason").map { .string(String($0.unicodeScalars.prefix(800))) }
+                        ?? .null,
+                ])
+            }
+            let text = states.isEmpty ? nil : String(decoding: JSONValue.array(states).serialized(), as: UTF8.self)
+            _ = try await call.submitFurther(Command(ReportPlugins(runner: runner, token: token, states: text)))
+        }
+        let plugins = try await programs(call, after: after)
+        call.services[PluginServices.self]?.note(plugins)
+        let items = plugins.map { JSONValue(members: ["id": .string($0.manifest.id), "digest": .string($0.digest)]) }
+        return .json(JSONValue(members: ["items": .array(items), "revision": .string(revision(of: plugins))]))
+    }
+
+    /// The enabled plug-ins that have a program, once they differ from a revision or the wait is over.
+    private static func programs(_ call: Call, after known: String?) async throws -> [InstalledPlugin] {
+        let (changes, deadline) = (call.services[PluginChanges.self], ContinuousClock.now + patience)
+        while true {
+            let mark = changes?.mark ?? 0
+            let plugins = try await call.enabledPlugins().filter { !$0.manifest.command.isEmpty }
+            guard let changes, revision(of: plugins) == known,
+                try await call.waiting({ await changes.wait(beyond: mark, until: deadline) })
+            else { return plugins }
+        }
+    }
+
+    private static func revision(of plugins: [InstalledPlugin]) -> String {
+        String(UInt64(bitPattern: StableHash.of(plugins.flatMap(\.digest.utf8))), radix: 16)
+    }
+}

@@ -1,0 +1,35 @@
+import Identifiers
+import StateMachine
+
+@testable import Connectors
+@testable import Plugins
+@testable import ProcessEngine
+@testable import Subscriptions
+
+extension CodingSamples {
+    static let changeEvents: [(name: String, event: any EventKind)] = [
+        ("changeRecorded", ChangeRecorded(ChangeRecord(key: key, kind: "MODEL", author: "ada", reason: text))),
+        ("elementMoved", ElementMoved(key: key, scope: other)),
+    ]
+
+    static let secretEvents: [(name: String, event: any EventKind)] = [
+        ("secretSaved", SecretSaved(SecretRecord(id: key, name: text, sealed: "s", hosts: ["h"]))),
+        ("secretRemoved", SecretRemoved(key)),
+    ]
+
+    static let subscriptionEvents: [(name: String, event: any EventKind)] = [
+        ("eventPublished", EventPublished(id: "1", type: "t", subject: text, data: [0x31])),
+        ("eventSubscriptionSaved", EventSubscriptionSaved(EventSubscriptionRecord(key: key, owner: text, cursor: "c"))),
+        ("eventSubscriptionAdvanced", EventSubscriptionAdvanced(key: key, cursor: "c", failure: text)),
+        ("eventSubscriptionRemoved", EventSubscriptionRemoved(key)),
+        ("deadLetterSaved", DeadLetterSaved(DeadLetterRecord(key: key, subscriptionKey: other, failure: text))),
+        ("deadLetterRemoved", DeadLetterRemoved(key)),
+    ]
+
+    static let pluginEvents: [(name: String, event: any EventKind)] = [
+        ("pluginSaved", PluginSaved(PluginRecord(key: key, pluginID: "lab", standing: .enabled, reason: text))),
+        ("pluginRemoved", PluginRemoved(key)),
+        ("pluginReportSaved", PluginReportSaved(PluginReportRecord(key: key, runner: text, token: "t", states: "[]"))),
+        ("pluginReportRemoved", PluginReportRemoved(key)),
+    ]
+}
