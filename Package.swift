@@ -494,7 +494,7 @@ let targets: [Target] = [
             "Authentication", "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors",
             "ConnectorsCommands", "FeatureKit", "FEEL", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JobKit",
             "JSON",
-            "ProcessEngine", "ProcessesFeature", "Runners", "RunnersFeature", "StateMachine", nioHTTP1,
+            "ProcessEngine", "ProcessesFeature", "Runners", "RunnersFeature", "StateMachine", logging, nioHTTP1,
         ]
     ),
     .library(

@@ -41,6 +41,11 @@ package struct ConnectorExpressions: Sendable {
     /// Checks the syntax of those that are present.
     package func check(_ names: [String]) throws(Fault) { for name in names { _ = try expression(name) } }
 
+    /// Whether one of these expressions reads the variable.
+    package func any(of names: [String], reads variable: String) -> Bool {
+        names.contains { (try? expression($0))?.variableNames.contains(variable) == true }
+    }
+
     /// Nil if there is no such expression.
     package func value(of name: String, in scope: JSONObject) throws(Fault) -> JSONValue? {
         guard let expression = try expression(name) else { return nil }

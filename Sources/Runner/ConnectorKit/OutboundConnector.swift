@@ -26,13 +26,31 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
         case .rest:
             [
                 "method", "url", "headers", "queryParameters", "body", "authentication", "connectionTimeoutInSeconds",
-                "readTimeoutInSeconds", "storeResponse", "ignoreNullValues",
+                "readTimeoutInSeconds", "storeResponse", "ignoreNullValues", "groupSetCookieHeaders",
             ]
         case .graphQL: ["graphql", "authentication"]
         case .sql: ["database", "connection", "data"]
         case .mail: ["protocol", "authentication", "data"]
         }
     }
+
+    /// Those of them that it cannot do without.
+    package var requiredInputs: [String] {
+        switch self {
+        case .rest: ["url"]
+        case .graphQL: ["graphql"]
+        case .sql: inputs
+        case .mail: ["data"]
+        }
+    }
+
+    /// The inputs that name somebody or something, and prove nothing.
+    package static let namingInputs = [
+        "authentication.username", "authentication.clientId", "authentication.audience", "authentication.scopes",
+        "connection.username", "connection.host", "connection.port", "connection.databaseName",
+        "connection.properties.user", "connection.uriProperties.user", "data.smtpConfig", "data.smtpAction.from",
+        "data.smtpAction.to", "data.smtpAction.cc", "data.smtpAction.bcc",
+    ]
 
     /// The inputs that decide which server it connects to.
     package var destinations: [String] {
@@ -48,13 +66,12 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
     private var choices: KeyValuePairs<String, [String]> {
         let logins = ["noAuth", "basic", "bearer", "apiKey", "oauth-client-credentials-flow"]
         return switch self {
-        case .rest: ["authentication.type": logins, "storeResponse": ["false"]]
-        case .graphQL: ["authentication.type": logins, "graphql.storeResponse": ["false"]]
+        case .rest, .graphQL: ["authentication.type": logins]
         case .sql: ["database": ["POSTGRESQL", "MYSQL", "MARIADB", "MSSQL"]]
         case .mail:
             [
                 "protocol": ["smtp"], "authentication.type": ["simple", "noAuth"],
-                "data.smtpActionDiscriminator": ["sendEmailSmtp"], "data.smtpAction.attachments": ["[]"],
+                "data.smtpActionDiscriminator": ["sendEmailSmtp"],
                 "data.smtpConfig.smtpCryptographicProtocol": ["TLS", "STARTTLS", "SSL", "NONE"],
                 "data.smtpAction.contentType": ["PLAIN", "HTML", "MULTIPART"],
             ]

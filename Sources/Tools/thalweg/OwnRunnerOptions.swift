@@ -93,7 +93,7 @@ struct OwnRunnerOptions: ParsableArguments {
         }
     }
 
-    func services(data: String, logRetention: Duration) throws -> Services {
+    func services(data: String, logRetention: Duration, _ logger: Logger) throws -> Services {
         for folder in runnerAllowFolder {
             let own = [data] + (secretsKeyFile.map { [$0] } ?? [])
             guard !own.contains(where: { Self.lies($0, in: folder) }), !Self.lies(folder, in: data) else {
@@ -107,7 +107,7 @@ struct OwnRunnerOptions: ParsableArguments {
         runners.test = { [settings] in await settings.test(connection: $0) }
         var services = Services()
         services[RunnerServices.self] = runners
-        services[ConnectorModels.self] = ConnectorModels(servesWebhooks: camundaConnectors)
+        services[ConnectorModels.self] = ConnectorModels(servesWebhooks: camundaConnectors, logger: logger)
         services[SecretBox.self] = try secretsKeyFile.map { try Self.keys(in: $0, data: data) }
         return services
     }

@@ -354,7 +354,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func serve(_ configuration: NodeConfiguration, until stop: StopRequest, logger: Logger) async throws {
         let (data, host) = (data, host)
-        var api = try apiConfiguration()
+        var api = try apiConfiguration(logger)
         let ftps = try ftps.settings(beside: api)
         try grpc.checkPort(beside: api)
         let node: ThalwegNode
@@ -421,10 +421,10 @@ struct ServeCommand: AsyncParsableCommand {
         try opening?.restart?.perform()
     }
 
-    private func apiConfiguration() throws -> HTTPAPIConfiguration {
+    private func apiConfiguration(_ logger: Logger) throws -> HTTPAPIConfiguration {
         var api = try access.configuration(host: host, port: port)
         api.spoolPath = "\(data)/spool"
-        api.services = try runner.services(data: data, logRetention: retentionDuration())
+        api.services = try runner.services(data: data, logRetention: retentionDuration(), logger)
         api.services[PluginServices.self] = try plugins.services()
         console.configure(&api)
         api.inheritedSocket = RestartInPlace.takeSocket()

@@ -61,17 +61,31 @@ package final class IdentityProvider: Sendable {
         if let claims = state.withLock({ $0.verified[digest] }) { return claims }
         guard let token = WebToken(text) else { throw .invalid("it is malformed") }
         let claims = try ProviderClaims(token, digest: digest, settings)
+        let keys = try await verify(token)
+        state.withLock { state in
+            if state.verified.count >= Self.verifiedLimit { state.verified = [:] }
+            if state.keys == keys { state.verified[digest] = claims }
+        }
+        return claims
+    }
+
+    /// The claims of any token that the provider has signed. All of them are for the caller to check.
+    package func signedClaims(of text: String) async throws(ProviderFailure) -> JSONValue {
+        guard let token = WebToken(text) else { throw .invalid("it is malformed") }
+        _ = fetch(ifOlderThan: Self.refresh.regular)
+        _ = try await verify(token)
+        return token.claims
+    }
+
+    /// - Returns: the keys that were in use.
+    private func verify(_ token: WebToken) async throws(ProviderFailure) -> [SigningKey] {
         if !state.withLock({ $0.keys.contains(where: token.mayBeSigned) }) {
             await fetch(ifOlderThan: Self.refresh.soonest).value
         }
         let keys = state.withLock { $0.keys }
         guard !keys.isEmpty, let isSigned = await lane.run({ token.isSigned(by: keys) }) else { throw .unavailable }
         guard isSigned else { throw .invalid("it is not signed with a key of the issuer") }
-        state.withLock { state in
-            if state.verified.count >= Self.verifiedLimit { state.verified = [:] }
-            if state.keys == keys { state.verified[digest] = claims }
-        }
-        return claims
+        return keys
     }
 
     private func fetch(ifOlderThan age: Duration) -> Task<Void, Never> {

@@ -41,7 +41,9 @@ enum ConnectorJobRoute {
         guard OutboundConnector(rawValue: job.type) != nil else {
             throw Problem.invalid("The job has the type \(Problem.quoted(job.type)), which is no supported connector")
         }
-        let models = call.services[ConnectorModels.self] ?? ConnectorModels(servesWebhooks: false)
+        guard let models = call.services[ConnectorModels.self] else {
+            throw Problem.notFound("This node serves no connectors")
+        }
         let task = try await models.task(
             job.elementID,
             definitionKey: job.definitionKey,

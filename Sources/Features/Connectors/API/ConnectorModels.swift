@@ -1,9 +1,11 @@
+import Authentication
 import BPMNModel
 import BPMNParsing
 import ConnectorKit
 import Gateway
 import HTTPAPI
 import Identifiers
+package import Logging
 import ProcessEngine
 import ProcessesFeature
 import Synchronization
@@ -39,14 +41,31 @@ package final class ConnectorModels: Sendable {
     }
 
     private static let taskLimit = 1_024
+    private static let keySetLimit = 256
     private static let processLimit = 10_000
 
     let servesWebhooks: Bool
     private let tasks = Mutex<[TaskID: Task]>([:])
     /// By tenant.
     private let indexes = Mutex<[String: Index]>([:])
+    /// By address.
+    private let keySets = Mutex<[String: IdentityProvider]>([:])
+    private let logger: Logger
 
-    package init(servesWebhooks: Bool) { self.servesWebhooks = servesWebhooks }
+    package init(servesWebhooks: Bool, logger: Logger) { (self.servesWebhooks, self.logger) = (servesWebhooks, logger) }
+
+    /// What checks signatures with the key set at an address.
+    func keys(at address: String) -> IdentityProvider {
+        keySets.withLock { keySets in
+            if let known = keySets[address] { return known }
+            if keySets.count >= Self.keySetLimit { keySets.removeAll() }
+            var settings = IdentityProvider.Settings(issuer: "", audience: "")
+            settings.keys = address
+            let provider = IdentityProvider(settings, logger: logger)
+            keySets[address] = provider
+            return provider
+        }
+    }
 
     /// The model, and the properties of its elements. Nil once the definition is gone.
     private static func read(_ key: Key, processID: String, _ call: Call) async throws

@@ -48,6 +48,6 @@ enum InboundRoutes {
                 throw WebhookDelivery.unprocessable(fault.text)
             }
         }
-        return try declined.response
+        return try declined.response(methods: Set(all.map(\.webhook.method)).sorted())
     }
 }

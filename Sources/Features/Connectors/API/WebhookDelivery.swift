@@ -1,8 +1,6 @@
-import Authentication
 import ConnectorKit
 import FEEL
 import HTTPAPI
-import Hashing
 import Identifiers
 import JSON
 import JobKit
@@ -13,20 +11,21 @@ import ProcessEngine
 struct WebhookDelivery {
     /// Why the event does not take the request, in the order of the checks.
     enum Declined: Error, Comparable {
-        case method, caller, condition
+        case method, caller, roles, condition
         /// The condition does not hold, and the sender need not know.
         case consumed
 
-        var response: Response {
-            get throws {
-                switch self {
-                case .method:
-                    throw Problem(status: 405, title: "METHOD_NOT_ALLOWED", detail: "The webhook takes another method")
-                case .caller:
-                    throw Problem(status: 401, title: "UNAUTHORIZED", detail: "The credentials or signature are wrong")
-                case .condition: throw WebhookDelivery.unprocessable("The request does not meet 'activationCondition'")
-                case .consumed: return .json(.object(JSONObject()))
-                }
+        /// - Parameter methods: those that the events with this path take.
+        func response(methods: [String]) throws -> Response {
+            switch self {
+            case .method:
+                let detail = "The webhook takes only \(methods.joined(separator: ", "))"
+                throw Problem(status: 405, title: "METHOD_NOT_ALLOWED", detail: detail, allowedMethods: methods)
+            case .caller:
+                throw Problem(status: 401, title: "UNAUTHORIZED", detail: "The credentials or signature are wrong")
+            case .roles: throw Problem(status: 403, title: "FORBIDDEN", detail: "The token lacks a required role")
+            case .condition: throw WebhookDelivery.unprocessable("The request does not meet 'activationCondition'")
+            case .consumed: return .json(.object(JSONObject()))
             }
         }
     }
@@ -38,8 +37,6 @@ struct WebhookDelivery {
     private let tenantID: String
     private let call: Call
     private let expressions: ConnectorExpressions
-    /// Collects the credentials, to mask them in what is stored.
-    private let attempt = Attempt(jobKey: "0", number: 1, idempotencyKey: "", leaseEnd: .max)
 
     private var webhook: InboundWebhook { endpoint.webhook }
 
@@ -65,10 +62,9 @@ struct WebhookDelivery {
         if let reply = try expressions.value(of: "verificationExpression", in: scope), !reply.isNull {
             return try Self.response(reply)
         }
-        let method = webhook["method"]?.uppercased() ?? "ANY"
-        guard method == "ANY" || method == call.request.method.rawValue else { throw Declined.method }
-        guard try await isAuthentic() else { throw Declined.caller }
-        scope = attempt.secrets.masked(.object(scope)).objectValue ?? JSONObject()
+        guard ["ANY", call.request.method.rawValue].contains(webhook.method) else { throw Declined.method }
+        let login = WebhookLogin(endpoint: endpoint, tenantID: tenantID, call: call, expressions: expressions)
+        scope = try await login.admit(scope) { try request(withAuthorization: true) }
         if let holds = try expressions.value(of: "activationCondition", in: scope), holds != .bool(true) {
             throw webhook["consumeUnmatchedEvents"] == "true" ? Declined.consumed : Declined.condition
         }
@@ -112,59 +108,6 @@ struct WebhookDelivery {
             fields.set(Call.unescaped(name.utf8), .string(Call.unescaped(value.utf8)))
         }
         return .object(fields)
-    }
-
-    // MARK: Authentication
-
-    private func credential(_ name: String) async throws -> String {
-        let text = webhook[name] ?? ""
-        var values: [String: String] = [:]
-        for secret in SecretPlaceholder.all(in: text).map(\.name) {
-            guard let found = try await call.secret(secret, tenantID: tenantID, processID: endpoint.processID) else {
-                let detail = "A secret in 'inbound.\(name)' is not set for this process. Use 'thalweg secrets set'"
-                throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
-            }
-            values[secret] = found.value
-            attempt.hide(found.value)
-        }
-        return SecretPlaceholder.replacing(in: text) { values[$0.name] ?? "" }
-    }
-
-    private func isAuthentic() async throws -> Bool {
-        if webhook.checksSignature {
-            let algorithm = InboundWebhook.algorithms[webhook["hmacAlgorithm"] ?? ""] ?? ""
-            let key = Array(try await credential("hmacSecret").utf8)
-            guard let header = call.request.header(webhook["hmacHeader"] ?? ""),
-                let signature = Self.signature(of: call.request.body, key: key, by: algorithm)
-            else { return false }
-            let given = String(header.trimmingPrefix(algorithm + "="))
-            guard
-                SecretHash.areEqual(given.lowercased(), Digest.hexadecimal(signature))
-                    || Digest.areEqual(Base64.decode(given) ?? [], signature)
-            else { return false }
-        }
-        switch webhook.login {
-        case "BASIC":
-            let (user, password) = (try await credential("auth.username"), try await credential("auth.password"))
-            let words = (call.request.header("Authorization") ?? "").split(separator: " ")
-            guard words.count == 2, words[0].lowercased() == "basic", let given = Base64.decode(String(words[1]))
-            else { return false }
-            return SecretHash.areEqual(String(decoding: given, as: UTF8.self), "\(user):\(password)")
-        case "APIKEY":
-            let key = try await credential("auth.apiKey")
-            let given = try expressions.value(of: "auth.apiKeyLocator", in: request(withAuthorization: true))
-            return given?.scalarText.map { SecretHash.areEqual($0, key) } ?? false
-        default: return true
-        }
-    }
-
-    /// HMAC (RFC 2104).
-    private static func signature(of bytes: [UInt8], key: [UInt8], by algorithm: String) -> [UInt8]? {
-        func hash(_ bytes: [UInt8]) -> [UInt8]? { Digest.ofStream(by: algorithm) { $0(bytes[...]) } }
-        let block = algorithm == "sha512" ? 128 : 64
-        guard var key = key.count > block ? hash(key) : key else { return nil }
-        key += [UInt8](repeating: 0, count: block - key.count)
-        return hash(key.map { $0 ^ 0x36 } + bytes).flatMap { inner in hash(key.map { $0 ^ 0x5C } + inner) }
     }
 
     // MARK: The effect

@@ -160,9 +160,16 @@ struct FileReport {
         var refusal = connector.refusal(values.input)
         do {
             let settings = Dictionary(headers.map { ($0.key, $0.value) }) { first, _ in first }
-            try ConnectorExpressions(settings).check(["resultExpression", "errorExpression"])
+            let given = ConnectorExpressions(settings)
+            try given.check(["resultExpression", "errorExpression"])
+            if let backoff = given["retryBackoff"], DurationText.milliseconds(backoff) == nil {
+                refusal = refusal ?? "'retryBackoff' must be a duration like PT30S"
+            }
         } catch {
             refusal = refusal ?? error.text
+        }
+        if let name = connector.requiredInputs.first(where: { !mappings.targets.contains($0) }) {
+            refusal = refusal ?? "Connectors read only input mappings. Add one for '\(name)'"
         }
         if let refusal { return add(.unsupported, element.id, connector.rawValue, refusal) }
         add(.runs, element.id, connector.rawValue, "The \(connector.title) connector, with --camunda-connectors")

@@ -105,7 +105,10 @@ package final class Attempt: Sendable {
         return found
     }
 
-    package func hide(_ secret: String) { state.withLock { $0.secrets.add(secret) } }
+    /// - Parameter inData: false for a name or an address, which is hidden only in logs and messages.
+    package func hide(_ secret: String, inData: Bool = true) {
+        state.withLock { $0.secrets.add(secret, inData: inData) }
+    }
 
     // MARK: Log
 

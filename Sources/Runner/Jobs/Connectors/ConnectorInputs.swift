@@ -37,17 +37,37 @@ struct ConnectorInputs {
         stored = inputs.value
         traced = tokens.isEmpty ? .null : mappings.evaluated(with: answer.member("variables") ?? .null)
         secrets = answer.member("secrets") ?? .null
-        for secret in secrets.objectValue?.members ?? [] { hide(secret.value.member("value")?.stringValue ?? "") }
+        for secret in secrets.objectValue?.members ?? [] {
+            let value = secret.value.member("value")?.stringValue ?? ""
+            hide(value, isCredential: isCredential(secret.key, value))
+        }
     }
 
     /// Messages show addresses encoded and without their query, and cut long texts.
-    private func hide(_ secret: String) {
+    private func hide(_ secret: String, isCredential: Bool) {
         let base = "http://host/"
         let encoded = URL(typed: base + secret).map { String($0.absoluteString.dropFirst(base.count)) } ?? secret
         for form in [secret, encoded] {
-            attempt.hide(form)
-            attempt.hide(String(form.prefix(64)))
-            if form.hasPrefix("http") { attempt.hide(String(form.prefix { $0 != "?" })) }
+            attempt.hide(form, inData: isCredential)
+            attempt.hide(String(form.prefix(64)), inData: isCredential && !form.hasPrefix("http"))
+            if form.hasPrefix("http") { attempt.hide(String(form.prefix { $0 != "?" }), inData: false) }
+        }
+    }
+
+    /// Models also keep user names and addresses in secrets. Results rightly have those, in rows and in links.
+    private func isCredential(_ name: String, _ value: String) -> Bool {
+        if let url = URLComponents(string: value), ["http", "https"].contains(url.scheme) {
+            // A long part of a path may be a key, as in the addresses of chat webhooks.
+            return url.user != nil || url.query != nil || url.path.split(separator: "/").contains { $0.count >= 16 }
+        }
+        func count(_ text: String, in paths: [String]) -> Int {
+            paths.compactMap(traced.input).reduce(0) { $0 + $1.ranges(of: text).count }
+        }
+        let isHost = AllowedHosts.isHost(value) && count("@", in: connector.destinations) == 0
+        return tokens.contains { token, placeholder in
+            let asHost = isHost ? count("://" + token, in: connector.destinations) : 0
+            return placeholder.name == name
+                && count(token, in: connector.inputs) > count(token, in: OutboundConnector.namingInputs) + asHost
         }
     }
 

@@ -64,10 +64,11 @@ package struct ConnectorJob {
             } catch let error as ConnectorError {
                 try context.attempt.check()
                 let shown = JSONValue(members: [
-                    "code": .string(error.code), "type": .string(error.failure.code), "message": .string(error.message),
-                    "variables": error.variables,
+                    "code": .string(error.code), "type": .string(error.failure.code),
+                    "message": .string(context.attempt.secrets.masked(error.message)),
+                    "variables": context.attempt.secrets.masked(error.variables),
                 ])
-                scope.set("error", context.attempt.secrets.masked(shown))
+                scope.set("error", shown)
                 failure = error.failure
             }
             scope.set("job", JSONValue(members: ["retries": .count(cluster.job.retries)]))

@@ -8,7 +8,8 @@ import Mail
 struct MailRequest: ConnectorRequest {
     let servers: [(host: String, port: Int)]
     private let connection: Connection
-    private let arguments: JSONValue
+    private let arguments: JSONFields
+    private let attachments: [Document]
 
     init(_ inputs: JSONValue) throws {
         let action = inputs.member("data")?.member("smtpAction") ?? .null
@@ -42,7 +43,16 @@ struct MailRequest: ConnectorRequest {
             }
         }
         arguments["headers"] = headers.value
-        self.arguments = arguments.value
+        self.arguments = arguments
+        let given = action.input("attachments") == nil ? nil : action.member("attachments")
+        attachments = try given.map(Self.documents) ?? []
+    }
+
+    /// A form's file picker gives a list, so lists of lists are common. Nothing else may name a file of the runner.
+    private static func documents(in value: JSONValue) throws -> [Document] {
+        if let items = value.arrayValue { return try items.flatMap(documents) }
+        if let document = Document(value) { return [document] }
+        throw JobFailure.invalid("'attachments' has \(value.kindName), not a document. Give references to documents")
     }
 
     /// A list as it is. A text is cut at the commas that follow an address, since a name may have one too.
@@ -61,10 +71,20 @@ struct MailRequest: ConnectorRequest {
 
     func run(_ context: JobContext) async throws -> JSONValue {
         context.attempt.use(connection)
+        var (arguments, files) = (arguments, [JSONValue]())
+        guard attachments.count <= MailJob.attachmentLimit else {
+            throw JobFailure.tooLarge("A mail can have \(MailJob.attachmentLimit) attachments. Send several mails")
+        }
+        for document in attachments {
+            let path = try await document.path(context.cluster)
+            let file = JSONFields(texts: ["path": path, "name": document.fileName, "contentType": document.contentType])
+            files.append(file.value)
+        }
+        if !files.isEmpty { arguments["attachments"] = .array(files) }
         // Not against the job's declaration, which has no headers.
-        let result = try await MailJob.run(JobArguments(arguments, path: "data.smtpAction"), context)
+        let result = try await MailJob.run(JobArguments(arguments.value, path: "data.smtpAction"), context)
         return JSONValue(members: [
-            "subject": arguments.member("subject") ?? .null, "sent": .bool(true),
+            "subject": arguments["subject"] ?? .null, "sent": .bool(true),
             "messageId": result.member("messageId") ?? .null,
         ])
     }

@@ -14,7 +14,10 @@ struct RESTRequest: ConnectorRequest {
 
     let servers: [(host: String, port: Int)]
     private let connection: Connection
-    private let arguments: JSONValue
+    private let arguments: JSONFields
+    /// The fields of a multipart body that are files.
+    private var files: [(field: String, documents: [Document])] = []
+    private let storesResponse, groupsCookies: Bool
     /// Nil for no limit.
     private let seconds: Int?
 
@@ -69,12 +72,19 @@ struct RESTRequest: ConnectorRequest {
             } else if body.isObject, type?.hasPrefix("multipart/") == true {
                 // As texts, because an object could name a file of the runner.
                 arguments["multipart"] = .object(try inputs.texts("body"))
+                for field in body.objectValue?.members ?? [] {
+                    let items = field.value.arrayValue ?? [field.value]
+                    let documents = items.compactMap(Document.init)
+                    if !items.isEmpty, documents.count == items.count { files.append((field.key, documents)) }
+                }
             } else {
                 arguments["body"] = body
             }
         }
         (arguments["headers"], arguments["query"]) = (.object(headers), .object(query))
-        self.arguments = arguments.value
+        self.arguments = arguments
+        storesResponse = inputs.input("storeResponse")?.lowercased() == "true"
+        groupsCookies = inputs.input("groupSetCookieHeaders")?.lowercased() == "true"
         let limits = try ["connectionTimeoutInSeconds", "readTimeoutInSeconds"].map { name -> Int in
             guard let text = inputs.input(name) else { return Self.defaultSeconds }
             guard let seconds = UInt32(text) else { throw JobFailure.invalid("'\(name)' must be a whole number") }
@@ -105,24 +115,59 @@ struct RESTRequest: ConnectorRequest {
         }
     }
 
+    private func argumentsWithFiles(_ context: JobContext) async throws -> JSONValue {
+        guard var parts = arguments["multipart"]?.objectValue else { return arguments.value }
+        for (field, documents) in files {
+            var described: [JSONValue] = []
+            for document in documents {
+                let (path, name) = (try await document.path(context.cluster), document.fileName)
+                described.append(
+                    JSONFields(texts: ["file": path, "filename": name, "contentType": document.contentType]).value
+                )
+            }
+            parts.set(field, .array(described))
+        }
+        var arguments = arguments
+        arguments["multipart"] = .object(parts)
+        return arguments.value
+    }
+
     private func send(_ context: JobContext) async throws -> JSONValue {
         context.attempt.use(connection)
-        let with = try JobArguments(arguments, declared: HTTPJob.declaration.arguments, path: "input")
-        let (response, bytes) = try await HTTPJob(with, context).sendOnce()
+        let given = try await argumentsWithFiles(context)
+        let job = try await HTTPJob(
+            JobArguments(given, declared: HTTPJob.declaration.arguments, path: "input"),
+            context
+        )
+        let (response, url) = try await job.sendOnce()
+        var (bytes, document) = ([UInt8](), JSONValue.null)
+        if storesResponse, response.status.code < 400 {
+            document = try await Document.store(contentType: response.headers.first(name: "Content-Type"), context) {
+                try await WebClient.read(response, from: url, coding: response.contentCoding, $0)
+            }
+        } else {
+            do {
+                bytes = try await job.text(of: response, from: url, limit: JobLimits.resultBytes)
+            } catch let failure as JobFailure where failure.code == "TOO_LARGE" {
+                throw JobFailure.tooLarge("The response has more than 2 MiB. Set 'storeResponse' to get a document")
+            }
+        }
         var headers = JSONObject()
         for (name, _) in response.headers.prefix(200) {
-            headers.set(name, .string(response.headers[name].joined(separator: ", ")))
+            let (values, isList) = (response.headers[name], groupsCookies && name.lowercased() == "set-cookie")
+            headers.set(name, isList ? .array(values.map { .string($0) }) : .string(values.joined(separator: ", ")))
         }
         let (status, reason) = (Int(response.status.code), response.status.reasonPhrase)
         let body: JSONValue = bytes.isEmpty ? .null : (try? JSONParser.parse(bytes)) ?? .decoded(bytes)
         let result = JSONValue(members: [
             "status": .count(status), "reason": .string(reason), "headers": .object(headers), "body": body,
-            "document": .null,
+            "document": document,
         ])
         guard status >= 400 else { return result }
         // Masked as JSON, which a server may have escaped in its own way, and before it is cut.
-        let masked = context.attempt.secrets.masked(body)
-        let said = body.isNull ? "" : ": " + String(decoding: masked.contentBytes.prefix(500), as: UTF8.self)
+        let text = String(decoding: context.attempt.secrets.masked(body).contentBytes, as: UTF8.self)
+        let masked = context.attempt.secrets.masked(text)
+        let said = body.isNull ? "" : ": " + String(decoding: masked.utf8.prefix(500), as: UTF8.self)
         throw ConnectorError(
             failure: response.failure("HTTP_\(status)", "The request was answered with \(status)\(said)"),
             code: String(status),

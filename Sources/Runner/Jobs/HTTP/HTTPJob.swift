@@ -81,11 +81,8 @@ struct HTTPJob {
     /// The status of the first answer.
     func probe() async throws -> Int { Int(try await send(to: start, page: 1).response.status.code) }
 
-    /// The response whatever its status, and its body.
-    func sendOnce() async throws -> (response: HTTPClientResponse, body: [UInt8]) {
-        let (response, url) = try await send(to: start, page: 1)
-        return (response, try await text(of: response, from: url, limit: JobLimits.resultBytes))
-    }
+    /// The response whatever its status, and where it came from.
+    func sendOnce() async throws -> (response: HTTPClientResponse, url: URL) { try await send(to: start, page: 1) }
 
     /// Sends one of many bodies. A passing failure is waited out here, as a new attempt would have to find its place.
     func deliver(_ json: [UInt8], idempotencyKey: String) async throws {
@@ -137,7 +134,7 @@ struct HTTPJob {
     }
 
     /// The body in UTF-8.
-    private func text(of response: HTTPClientResponse, from url: URL, limit: Int) async throws -> [UInt8] {
+    func text(of response: HTTPClientResponse, from url: URL, limit: Int) async throws -> [UInt8] {
         let bytes = try await WebClient.body(of: response, from: url, limit: limit)
         return ResponseText.utf8(bytes, contentType: response.headers.first(name: "Content-Type"), attempt)
     }

@@ -9,7 +9,7 @@ import WebAccess
 /// `thalweg:mail`. Everything here blocks.
 package struct MailJob: Sendable {
     static let recipientLimit = 1_000
-    static let attachmentLimit = 100
+    package static let attachmentLimit = 100
 
     let with: JobArguments
     let context: JobContext

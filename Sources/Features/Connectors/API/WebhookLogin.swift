@@ -1,0 +1,174 @@
+import Authentication
+import ConnectorKit
+import Gateway
+import HTTPAPI
+import Hashing
+import Identifiers
+import JSON
+import JobKit
+import NIOHTTP1
+
+/// Checks the caller of a webhook, and keeps the credentials out of what is stored.
+struct WebhookLogin {
+    private typealias Declined = WebhookDelivery.Declined
+
+    /// By how many seconds the clock of a token's issuer may differ from this node's.
+    private static let skew = 60.0
+
+    let endpoint: ConnectorModels.Endpoint
+    let tenantID: String
+    let call: Call
+    let expressions: ConnectorExpressions
+    /// Collects the credentials that come from secrets.
+    let attempt = Attempt(jobKey: "0", number: 1, idempotencyKey: "", leaseEnd: .max)
+
+    private var webhook: InboundWebhook { endpoint.webhook }
+
+    /// - Parameter whole: gives the scope with the header `authorization`.
+    /// - Returns: the scope without credentials.
+    /// - Throws: `Declined` for a caller who may not.
+    func admit(_ scope: JSONObject, whole: () throws -> JSONObject) async throws -> JSONObject {
+        var scope = JSONValue.object(scope)
+        if webhook.checksSignature, try await !isSigned() { throw Declined.caller }
+        switch webhook.login {
+        case "BASIC":
+            let (user, password) = (try await text("auth.username"), try await credential("auth.password"))
+            guard let encoded = authorization("basic"), let given = Base64.decode(encoded),
+                SecretHash.areEqual(String(decoding: given, as: UTF8.self), "\(user):\(password)")
+            else { throw Declined.caller }
+            attempt.hide(encoded)
+        case "APIKEY":
+            let (key, whole) = (try await credential("auth.apiKey"), JSONValue.object(try whole()))
+            guard let given = try locate(in: whole), SecretHash.areEqual(given, key) else { throw Declined.caller }
+            if key != webhook["auth.apiKey"] { scope = hiding(key, in: scope, whole: whole) }
+        case "JWT": try await checkToken()
+        default: break
+        }
+        return attempt.secrets.masked(scope).objectValue ?? JSONObject()
+    }
+
+    private func credential(_ name: String) async throws -> String { try await text(name) { attempt.hide($0) } }
+
+    /// A setting with the values of its secrets.
+    private func text(_ name: String, seeing: (String) -> Void = { _ in }) async throws -> String {
+        let text = webhook[name] ?? ""
+        var values: [String: String] = [:]
+        for secret in SecretPlaceholder.all(in: text).map(\.name) {
+            guard let found = try await call.secret(secret, tenantID: tenantID, processID: endpoint.processID) else {
+                throw Self.unavailable(
+                    "A secret in 'inbound.\(name)' is not set for this process. Use 'thalweg secrets set'"
+                )
+            }
+            values[secret] = found.value
+            seeing(found.value)
+        }
+        return SecretPlaceholder.replacing(in: text) { values[$0.name] ?? "" }
+    }
+
+    private func authorization(_ scheme: String) -> String? {
+        let words = (call.request.header("Authorization") ?? "").split(separator: " ")
+        return words.count == 2 && words[0].lowercased() == scheme ? String(words[1]) : nil
+    }
+
+    private static func unavailable(_ text: String) -> Problem {
+        Problem(status: 503, title: "UNAVAILABLE", detail: text)
+    }
+
+    // MARK: API keys
+
+    private func locate(in scope: JSONValue) throws -> String? {
+        try expressions.value(of: "auth.apiKeyLocator", in: scope.objectValue ?? JSONObject())?.scalarText
+    }
+
+    /// Hides the key in the field that the locator reads, since other fields may have the same word by chance. To find
+    /// that field, each gets a mark of its own in place of the key, and the locator is evaluated again.
+    private func hiding(_ key: String, in scope: JSONValue, whole: JSONValue) -> JSONValue {
+        let mark = String(UInt64.random(in: 0...UInt64.max))
+        var count = 0
+        let found = try? locate(in: Self.replacing(key, in: whole, count: &count) { mark + String($0) })
+        // Then it came in `authorization`.
+        if found == key { return scope }
+        let place = found.flatMap { $0.hasPrefix(mark) ? Int($0.dropFirst(mark.count)) : nil }
+        count = 0
+        return Self.replacing(key, in: scope, count: &count) { place == nil || place == $0 ? "***" : nil }
+    }
+
+    /// - Parameter replacement: gets the number of each field that has the key, except `authorization`.
+    private static func replacing(
+        _ key: String,
+        in value: JSONValue,
+        count: inout Int,
+        with replacement: (Int) -> String?
+    )
+        -> JSONValue
+    {
+        if let items = value.arrayValue {
+            return .array(items.map { replacing(key, in: $0, count: &count, with: replacement) })
+        }
+        if var object = value.objectValue {
+            for member in object.members where member.key != "authorization" {
+                object.set(member.key, replacing(key, in: member.value, count: &count, with: replacement))
+            }
+            return .object(object)
+        }
+        guard let text = value.scalarText, text.firstRange(of: key) != nil else { return value }
+        count += 1
+        return replacement(count).map { .string(text.replacing(key, with: $0)) } ?? value
+    }
+
+    // MARK: Tokens
+
+    private func checkToken() async throws {
+        guard let token = authorization("bearer") else { throw Declined.caller }
+        let address = try await text("auth.jwt.jwkUrl")
+        guard InboundWebhook.isKeyAddress(address), let keys = call.services[ConnectorModels.self]?.keys(at: address)
+        else { throw Self.unavailable("The secret in 'inbound.auth.jwt.jwkUrl' gives no https address. Set it again") }
+        let claims: JSONObject
+        do {
+            claims = try await keys.signedClaims(of: token).objectValue ?? JSONObject()
+        } catch {
+            guard error == .unavailable else { throw Declined.caller }
+            throw Self.unavailable("The keys at 'inbound.auth.jwt.jwkUrl' cannot be loaded. See the node's log")
+        }
+        func time(_ name: String) -> Double? { claims[name].map { $0.numberValue.flatMap { Double($0.text) } ?? .nan } }
+        func texts(_ value: JSONValue?) -> [String] {
+            value.map { ($0.arrayValue ?? [$0]).compactMap(\.stringValue) } ?? []
+        }
+        let now = Double(SystemClock.now.rawValue) / 1_000
+        guard (time("nbf") ?? 0) <= now + Self.skew, now - Self.skew < (time("exp") ?? .infinity) else {
+            throw Declined.caller
+        }
+        for (name, claim) in [("auth.jwt.issuer", "iss"), ("auth.jwt.audience", "aud")] where webhook[name] != nil {
+            guard texts(claims[claim]).contains(try await text(name)) else { throw Declined.caller }
+        }
+        let required = try webhook.requiredRoles()
+        if !required.isEmpty {
+            let roles = texts(try expressions.value(of: "auth.jwt.permissionsExpression", in: claims))
+            guard required.allSatisfy({ roles.contains($0) }) else { throw Declined.roles }
+        }
+        // Proxies repeat it in other headers.
+        attempt.hide(token)
+    }
+
+    // MARK: Signatures
+
+    private func isSigned() async throws -> Bool {
+        let algorithm = InboundWebhook.algorithms[webhook["hmacAlgorithm"] ?? ""] ?? ""
+        let key = Array(try await credential("hmacSecret").utf8)
+        guard let header = call.request.header(webhook["hmacHeader"] ?? ""),
+            let signature = Self.signature(of: call.request.body, key: key, by: algorithm)
+        else { return false }
+        let given = String(header.trimmingPrefix(algorithm + "="))
+        return SecretHash.areEqual(given.lowercased(), Digest.hexadecimal(signature))
+            || Digest.areEqual(Base64.decode(given) ?? [], signature)
+    }
+
+    /// HMAC (RFC 2104).
+    private static func signature(of bytes: [UInt8], key: [UInt8], by algorithm: String) -> [UInt8]? {
+        func hash(_ bytes: [UInt8]) -> [UInt8]? { Digest.ofStream(by: algorithm) { $0(bytes[...]) } }
+        let block = algorithm == "sha512" ? 128 : 64
+        guard var key = key.count > block ? hash(key) : key else { return nil }
+        key += [UInt8](repeating: 0, count: block - key.count)
+        return hash(key.map { $0 ^ 0x36 } + bytes).flatMap { inner in hash(key.map { $0 ^ 0x5C } + inner) }
+    }
+}
