@@ -37,7 +37,11 @@ final class ClientPool {
     }
 
     /// Ends all connections, and with them the requests that still wait.
-    func finish() { for connection in self.connections { connection.finish() } }
+    func finish() {
+        // All at once: the server takes a second to close one with TLS.
+        for connection in self.connections { connection.endRequests() }
+        for connection in self.connections { connection.waitForClose() }
+    }
 
     /// Waits for answers, at most this long, and gives each to `handle`, which may send the client's next request.
     func poll(milliseconds: Int32, _ handle: (Answer) throws -> Void) throws {

@@ -46,9 +46,11 @@ final class Connection {
 
     deinit { close(self.descriptor) }
 
-    /// Says that no more requests come, and waits until the server has closed its side, too.
-    func finish() {
-        shutdown(self.descriptor, Int32(SHUT_WR))
+    /// Says that no more requests come.
+    func endRequests() { shutdown(self.descriptor, Int32(SHUT_WR)) }
+
+    /// Waits until the server has closed its side, too.
+    func waitForClose() {
         var rest = [UInt8](repeating: 0, count: 4_096)
         while recv(self.descriptor, &rest, rest.count, 0) > 0 {}
     }
