@@ -112,7 +112,7 @@ extension Evaluator {
     }
 
     /// Appends a replacement, in which `$n` is the n-th group, `${name}` a named one, `\$` a dollar and `\\` a
-    /// backslash. False if malformed.
+    /// backslash, unless the pattern is literal. False if malformed.
     mutating func expand(
         _ template: [Unicode.Scalar],
         _ pattern: RegularExpression,
@@ -124,13 +124,13 @@ extension Evaluator {
         while index < template.count {
             let scalar = template[index]
             index += 1
-            if scalar == "\\" {
+            if scalar == "\\", !pattern.isLiteral {
                 guard index < template.count,
                     pattern.syntax == .java || template[index] == "\\" || template[index] == "$"
                 else { return false }
                 result.append(template[index])
                 index += 1
-            } else if scalar == "$" {
+            } else if scalar == "$", !pattern.isLiteral {
                 guard let group = pattern.group(in: template, at: &index) else { return false }
                 guard group < match.groups.count, let range = match.groups[group] else { continue }
                 try self.produce(bytes: range.count)

@@ -89,6 +89,8 @@ struct RegularExpression: Sendable {
     }
 
     let syntax: Syntax
+    /// The flag `q`, which makes a replacement literal too.
+    let isLiteral: Bool
     let program: [Instruction]
     let groupCount: Int
     let groupNames: [String: Int]
@@ -106,6 +108,7 @@ struct RegularExpression: Sendable {
             work += compiler.work
             guard isValid else { continue }
             self.syntax = syntax
+            self.isLiteral = flags.isLiteral
             self.program = compiler.program
             self.groupCount = compiler.groupCount
             self.groupNames = compiler.groupNames

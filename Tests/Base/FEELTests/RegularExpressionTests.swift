@@ -44,6 +44,12 @@ struct RegularExpressionTests {
         #expect(try self.marked(pattern, "2031-05", as: "${day}") == .null)
     }
 
+    @Test(arguments: [("$0", "a$0b"), ("$", "a$b"), (#"\"#, #"a\b"#), (#"\$1"#, #"a\$1b"#)])
+    func `the flag q makes the replacement literal too`(replacement: String, expected: String) throws {
+        #expect(try self.marked(".", "a.b", as: replacement, flags: "q", .camunda) == .string(expected))
+        #expect(try self.marked(".", "a.b", as: replacement, flags: "q", .standard) == .string(expected))
+    }
+
     @Test(arguments: [
         ("[a-z-[aeiou]]+", "street", "<str>ee<t>"), (#"\i\c*"#, "1a-b", "1<a-b>"), (#"\p{IsBasicLatin}"#, "aä", "<a>ä"),
     ])
