@@ -17,8 +17,8 @@ import Synchronization
 final class GroupLoop: @unchecked Sendable {
     /// Where a step has got to.
     enum Progress {
-        /// The turn is over. `expectsCommand` says that it has served a client of a node that is alone.
-        case rests(until: WallTime, expectsCommand: Bool)
+        /// The turn is over.
+        case rests(until: WallTime)
         /// The next step is due at once.
         case goesOn
         /// It goes on with `wrote`.
@@ -73,8 +73,9 @@ final class GroupLoop: @unchecked Sendable {
     /// Of the present step: what is still to be done, and what came of the rest.
     private var actions: ArraySlice<HostAction> = []
     private var results: [HostInput] = []
-    /// Nil between turns. `step` is that of the history whose instances are to leave.
-    private var turn: (step: Int64?, hasCommand: Bool)?
+    private var isInTurn = false
+    /// The step of the history whose instances leave in this turn.
+    private var leavingStep: Int64?
     private var hasFailed = false
     private let tickPhase: Int64
     private var pace: WritePace
@@ -168,11 +169,11 @@ final class GroupLoop: @unchecked Sendable {
     }
 
     private func takeInputs() throws -> [HostInput] {
-        let arrived = mailbox.takeArrived(beginsTurn: turn == nil)
+        let arrived = mailbox.takeArrived(beginsTurn: !isInTurn)
         var inputs = wanted(arrived)
-        guard turn == nil else { return inputs }
-        let step = try addNews(to: &inputs)
-        turn = (step, arrived.contains(where: GroupLoop.isCommand))
+        guard !isInTurn else { return inputs }
+        leavingStep = try addNews(to: &inputs)
+        isInTurn = true
         return inputs
     }
 
@@ -196,8 +197,9 @@ final class GroupLoop: @unchecked Sendable {
     private func endStep() -> Progress {
         let goesOn = finishStep()
         runner.glances.answer(from: replica.damage == nil ? files.state : nil, endsTurn: !goesOn)
-        guard !goesOn, let ended = turn.take() else { return .goesOn }
-        if let step = ended.step { leavingSteps.append((step, replica.archivedInAll)) }
+        guard !goesOn, isInTurn else { return .goesOn }
+        isInTurn = false
+        if let step = leavingStep.take() { leavingSteps.append((step, replica.archivedInAll)) }
         let givenBefore = given
         giveEnded()
         pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)
@@ -206,8 +208,7 @@ final class GroupLoop: @unchecked Sendable {
         tellHistory()
         if replica.isAsleep { releaseMemory() }
         guard !mailbox.hasNews else { return .goesOn }
-        let time = hasEnded ? min(host.wakeTime, nextGiving) : host.wakeTime
-        return .rests(until: time, expectsCommand: ended.hasCommand && replica.isAlone)
+        return .rests(until: hasEnded ? min(host.wakeTime, nextGiving) : host.wakeTime)
     }
 
     private func releaseMemory() {
@@ -259,10 +260,6 @@ final class GroupLoop: @unchecked Sendable {
             if case .saved = input, !(files.state.saving?.isFinished ?? true) { return nil }
             return .replica(input)
         }
-    }
-
-    private static func isCommand(_ input: ReplicaInput) -> Bool {
-        if case .submitted = input { true } else { false }
     }
 
     /// What other threads have left here for this one.

@@ -6,14 +6,6 @@ import ReplicaCore
 /// The work of one thread for its groups. A round steps all that have something to do, sends their messages together,
 /// and then makes their log work durable with one sync.
 final class GroupRounds {
-    /// What is left to the thread after a round.
-    struct Outcome {
-        /// Groups that are not here any more: their steps are to be finished by other threads.
-        var slow: [GroupLoop] = []
-        /// Whether nothing is to be done, but a client is likely to send its next command at once.
-        var expectsCommand = false
-    }
-
     /// Steps of one group in a round: enough to apply, answer and execute, and to get to its write.
     private static let stepLimit = 4
     /// In a long round, what has been gathered for so many milliseconds leaves.
@@ -28,7 +20,7 @@ final class GroupRounds {
     private var isShared = false
     private var messages: [RaftMessage] = []
     private var writes: [(loop: GroupLoop, write: LogWrite)] = []
-    private var outcome = Outcome()
+    private var slow: [GroupLoop] = []
 
     init(log: any DurableLog, clock: NodeClock, send: @escaping ([RaftMessage]) -> Void) {
         self.log = log
@@ -53,7 +45,9 @@ final class GroupRounds {
     }
 
     /// Does one round.
-    func run() -> Outcome {
+    ///
+    /// - Returns: the groups that have left, because other threads are to finish their slow steps.
+    func run() -> [GroupLoop] {
         var begin = clock.now
         let due = schedule.takeDue(now: begin)
         isShared = due.count > 1
@@ -65,9 +59,7 @@ final class GroupRounds {
             begin = clock.now
         }
         flush()
-        if schedule.hasReady { outcome.expectsCommand = false }
-        defer { outcome = Outcome() }
-        return outcome
+        return exchange(&slow, with: [])
     }
 
     private func advance(_ loop: GroupLoop) -> GroupLoop.Progress {
@@ -82,13 +74,11 @@ final class GroupRounds {
     private func follow(_ progress: GroupLoop.Progress, of loop: GroupLoop) {
         switch progress {
         case .goesOn: schedule.wake(loop.group)
-        case .rests(let time, let expectsCommand):
-            schedule.rest(loop.group, until: time)
-            if expectsCommand { outcome.expectsCommand = true }
+        case .rests(let time): schedule.rest(loop.group, until: time)
         case .writes(let write): writes.append((loop, write))
         case .takesLong:
             remove(loop.group)
-            outcome.slow.append(loop)
+            slow.append(loop)
         case .failed: break
         }
     }

@@ -1,6 +1,4 @@
 import Foundation
-import Gateway
-import Glibc
 import Identifiers
 import RaftCore
 import RaftLog
@@ -21,8 +19,6 @@ final class GroupThread: GroupWaker {
         var isEmpty: Bool { woken.isEmpty && arriving.isEmpty && leaving.isEmpty }
     }
 
-    /// Enough for the answer to reach a client nearby, and for its next command to be read.
-    private static let watchMicroseconds: UInt64 = 250
     private static let longestSleep: Int64 = 60_000
 
     private let name: String
@@ -30,8 +26,6 @@ final class GroupThread: GroupWaker {
     private let news = Mutex(News())
     /// Groups that were added and have not left.
     private let groupCount = Atomic<Int>(0)
-    /// Set with all news, so that a look for them needs no lock.
-    private let hasNews = Atomic<Bool>(false)
     private let condition = MonotonicCondition()
 
     init(name: String, clock: NodeClock) {
@@ -64,7 +58,6 @@ final class GroupThread: GroupWaker {
     private func tell(_ change: (inout News) -> Void) {
         condition.lock()
         news.withLock { change(&$0) }
-        hasNews.store(true, ordering: .releasing)
         condition.unlock()
         // Only now: a thread that is woken while the lock is held goes to sleep on the lock, and must be woken again.
         condition.signal()
@@ -72,7 +65,6 @@ final class GroupThread: GroupWaker {
 
     private func run(_ rounds: GroupRounds) {
         var leaving: [Departure] = []
-        var busyWait = BusyWait(microseconds: Self.watchMicroseconds)
         while true {
             leaving += takeNews(for: rounds)
             // One that is at something that takes long leaves when it is back.
@@ -83,14 +75,12 @@ final class GroupThread: GroupWaker {
                 departure.isDone.signal()
                 if isLast { return }
             }
-            let outcome = rounds.run()
-            for loop in outcome.slow {
+            for loop in rounds.run() {
                 Self.start("group-aside") { [self] in
                     loop.finishSlowStep()
                     tell { $0.arriving.append(loop) }
                 }
             }
-            if outcome.expectsCommand { watch(&busyWait) }
         }
     }
 
@@ -110,20 +100,9 @@ final class GroupThread: GroupWaker {
             defer { news = News() }
             return news
         }
-        hasNews.store(false, ordering: .relaxed)
         condition.unlock()
         for loop in taken.arriving { rounds.add(loop) }
         for group in taken.woken { rounds.wake(group) }
         return taken.leaving
-    }
-
-    /// Looks out for news for a moment before the thread goes to sleep: a client that sends one command after the other
-    /// has its next one here sooner than a sleeping thread would wake up.
-    private func watch(_ wait: inout BusyWait) {
-        wait.poll(
-            now: { DispatchTime.now().uptimeNanoseconds },
-            pause: { _ = sched_yield() },
-            until: { hasNews.load(ordering: .acquiring) }
-        )
     }
 }

@@ -365,7 +365,6 @@ struct ServeCommand: AsyncParsableCommand {
         }
         api.services.add(node.services)
         SubscriptionsFeature.startDeliveries(with: api.services)
-        api.pollsForAnswers = node.isSingle
         let gate: Gatekeeper?
         do {
             gate = try login.gate(of: node, isLocal: access.isLocal(host: host), logger)

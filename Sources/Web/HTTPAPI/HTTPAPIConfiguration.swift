@@ -66,9 +66,6 @@ package struct HTTPAPIConfiguration: Sendable {
     package var services = Services()
     /// Each adds to `/metrics`, in the Prometheus text format.
     package var metrics: [@Sendable () -> String] = []
-    /// Whether an event loop stays awake for the answer to a client that has the server to itself. Not for members of a
-    /// cluster: their answers take longer, and their other threads need the cores.
-    package var pollsForAnswers = false
 
     package init(
         host: String = "127.0.0.1",

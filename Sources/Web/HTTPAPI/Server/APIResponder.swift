@@ -9,8 +9,6 @@ final class APIResponder: Sendable {
     let table: RouteTable
     let backend: Backend
     let logger: Logger
-    /// Nil for a server whose event loops do not poll for answers.
-    let arrivals: AnswerWatch.Arrivals?
     /// By the position of the route.
     private let auditors: [Gate.Auditor]
     private let addressRates = RateLimiter()
@@ -19,7 +17,6 @@ final class APIResponder: Sendable {
         self.table = table
         self.backend = backend
         self.logger = logger
-        self.arrivals = backend.configuration.pollsForAnswers ? AnswerWatch.Arrivals() : nil
         self.auditors = backend.gate.map { table.routes.map($0.auditor) } ?? []
     }
 

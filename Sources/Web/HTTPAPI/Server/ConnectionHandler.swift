@@ -37,8 +37,6 @@ final class ConnectionHandler: ChannelDuplexHandler {
     let idleness: IdleWatch
     let executor: LoopExecutor
     let ended: EventLoopPromise<Void>
-    /// Nil where the loop never polls.
-    private let watch: AnswerWatch?
 
     var context: ChannelHandlerContext?
     /// The place of HTTP/1.1's encoder: what is written there goes out as it is. Nil for a stream of HTTP/2.
@@ -85,7 +83,6 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.idleness = IdleWatch(limit: responder.backend.configuration.limits.idleTimeout)
         self.executor = LoopExecutor(ended.futureResult.eventLoop)
         self.ended = ended
-        self.watch = responder.arrivals.map { AnswerWatch($0) }
     }
 
     var limits: HTTPAPIConfiguration.Limits { self.responder.backend.configuration.limits }
@@ -309,7 +306,6 @@ final class ConnectionHandler: ChannelDuplexHandler {
         let (number, request) = (self.number, self.piped(incoming, refusal: problem, context))
         let (responder, client, loop) = (self.responder, self.client, context.eventLoop)
         let connection = NIOLoopBound(self, eventLoop: loop)
-        let isOnlyClient = self.watch?.noteRequest() ?? false
         // It begins at once and goes on here: the loop is its executor.
         let task = Task.immediate(executorPreference: self.executor) {
             let response = await responder.respond(to: request, from: client)
@@ -319,9 +315,6 @@ final class ConnectionHandler: ChannelDuplexHandler {
                 loop.execute { connection.value.answer(response) }
             }
         }
-        guard self.isTaskRunning, self.number == number else { return }
-        client.working(task)
-        guard isOnlyClient else { return }
-        self.watch?.begin(on: loop, self.executor) { self.isTaskRunning && self.number == number }
+        if self.isTaskRunning, self.number == number { client.working(task) }
     }
 }
