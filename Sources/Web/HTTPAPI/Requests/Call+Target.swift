@@ -88,6 +88,7 @@ extension Call {
 
     /// A part of a request's target, with `%XX` decoded.
     package static func unescaped(_ part: Substring.UTF8View) -> String {
+        guard part.contains(UInt8(ascii: "%")) else { return String(decoding: part, as: UTF8.self) }
         var (rest, bytes) = (part, [UInt8]())
         while let byte = rest.popFirst() {
             let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
