@@ -6,6 +6,7 @@ import CommandLineClient
 import ConnectorKit
 import DMN
 import Forms
+import Glibc
 import JSON
 import JobSchema
 import ResourceFiles
@@ -41,11 +42,18 @@ struct FileReport {
     private var references: [(elementID: String, subject: String)] = []
 
     static func all(of files: [String]) throws -> [FileReport] {
-        func read(_ file: String) throws -> [UInt8] {
-            try FileContents.resource(at: file)
+        let decisions = files.filter(ResourceLint.hasDecisions).compactMap { file in
+            (try? FileContents.resource(at: file)).map { DMNFile(name: file, bytes: $0) }
         }
-        let decisions = try files.filter(ResourceLint.hasDecisions).map { DMNFile(name: $0, bytes: try read($0)) }
-        let reports = try files.map { FileReport($0, content: try read($0), beside: decisions) }
+        let reports = try files.map { file in
+            do throws(ClientFailure) {
+                return FileReport(file, content: try FileContents.resource(at: file), beside: decisions)
+            } catch {
+                // A wrong encoding or size is a finding, and must not hide those of the other files.
+                guard access(file, R_OK) == 0 else { throw error }
+                return FileReport(file, unreadable: error.message)
+            }
+        }
         let provided = Set(reports.flatMap(\.provided))
         return reports.map { own in
             var report = own
@@ -54,6 +62,11 @@ struct FileReport {
             }
             return report
         }
+    }
+
+    private init(_ file: String, unreadable reason: String) {
+        self.file = file
+        add(.unsupported, nil, "file", reason)
     }
 
     private init(_ file: String, content: [UInt8], beside decisions: [DMNFile]) {
