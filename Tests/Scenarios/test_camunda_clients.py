@@ -1,12 +1,11 @@
 """pyzeebe and Camunda's Python SDK through the death of the leader, and the statistics that the SDK reads."""
 
 import asyncio
-import contextlib
 import logging
 import unittest
 
 from harness import TIMEOUT_SECONDS, start_thalweg, wait_for
-from zeebe_clients import CHANNEL_OPTIONS, Gateway, grpc, grpc_port, one_task, pyzeebe
+from zeebe_clients import CHANNEL_OPTIONS, Gateway, grpc_port, one_task, pyzeebe
 
 # isort: split
 import camunda_orchestration_sdk as sdk
@@ -22,7 +21,7 @@ class LeaderChange(unittest.IsolatedAsyncioTestCase):
         logging.disable(logging.CRITICAL)
         self.addCleanup(logging.disable, logging.NOTSET)
         self.thalweg = start_thalweg(self.addCleanup, nodes=3, runner=False, options=["--grpc-port", "0"])
-        self.thalweg.api.deploy({f"{name}.bpmn": one_task(name) for name in ("pyzeebe", "sdk", "stream")})
+        self.thalweg.api.deploy({f"{name}.bpmn": one_task(name) for name in ("pyzeebe", "sdk", "stream", "late")})
 
     async def start(self, client, process):
         """Repeats after the errors that say that the cluster may work again soon."""
@@ -56,11 +55,15 @@ class LeaderChange(unittest.IsolatedAsyncioTestCase):
         gateway = Gateway(port)
         self.addCleanup(gateway.close)
 
-        def open_stream():
-            """Its first activation fails at once if there is no leader just then."""
-            stream = gateway.stream("stream", deadline=2 * TIMEOUT_SECONDS)
-            with contextlib.suppress(grpc.RpcError):
-                return stream, next(stream)
+        streams = {}
+
+        def open_stream(kind):
+            streams[kind] = gateway.stream(kind, deadline=2 * TIMEOUT_SECONDS)
+
+        def kill_leader():
+            self.thalweg.kill_node(leader)
+            # Its first activation finds no leader.
+            open_stream("late")
 
         async def run_instances(before_their_end=lambda: None):
             keys = {str(await self.start(client, process)) for process in ("pyzeebe", "sdk") * 3}
@@ -75,12 +78,15 @@ class LeaderChange(unittest.IsolatedAsyncioTestCase):
         async with asyncio.timeout(2 * TIMEOUT_SECONDS):
             await run_instances()
             await self.start(client, "stream")
-            stream, before = await asyncio.to_thread(wait_for, "the stream", open_stream)
-            await run_instances(lambda: self.thalweg.kill_node(leader))
+            open_stream("stream")
+            before = await asyncio.to_thread(next, streams["stream"])
+            await run_instances(kill_leader)
             await run_instances()
             # The same stream as before.
             await self.start(client, "stream")
-            self.assertNotEqual((await asyncio.to_thread(next, stream)).key, before.key)
+            self.assertNotEqual((await asyncio.to_thread(next, streams["stream"])).key, before.key)
+            await self.start(client, "late")
+            self.assertEqual((await asyncio.to_thread(next, streams["late"])).type, "late")
         await asyncio.to_thread(wait_for, "the loss", lambda: api.send("GET", "/cluster/v2/status")[1]["status"] == "DEGRADED")
         brokers = {broker.node_id: broker.partitions[0] for broker in (await client.topology()).brokers}
         self.assertEqual((len(brokers), brokers[leader].health.name), (3, "DEAD"))

@@ -1,6 +1,7 @@
 """The calls of the Zeebe gateway protocol, and its framing, on one node."""
 
 import asyncio
+import gzip
 import json
 import os
 import random
@@ -24,6 +25,8 @@ from zeebe_clients import (
 
 EXAMPLES = PROJECT / "docs/examples"
 SERVING, SERVICE_UNKNOWN = 1, 3
+TASK_LISTENER, AD_HOC_SUB_PROCESS = 2, 3
+CREATING, UNSPECIFIED = 3, 6
 
 
 def setUpModule():
@@ -46,6 +49,14 @@ def instance(key):
 def variables(key):
     found = thalweg.api.search("/v2/variables", processInstanceKey=str(key))
     return {row["name"]: json.loads(row["value"]) for row in found}
+
+
+def newer_fields(job):
+    """The bytes of the fields that pyzeebe does not know."""
+    rest = messages.ActivatedJob.FromString(job.SerializeToString())
+    for known, _ in job.ListFields():
+        rest.ClearField(known.name)
+    return rest.SerializeToString()
 
 
 class Pyzeebe(unittest.IsolatedAsyncioTestCase):
@@ -164,6 +175,9 @@ class Calls(unittest.TestCase):
         change = {"processInstanceKey": key, "activateInstructions": [again], "terminateInstructions": [ended]}
         self.assertEqual(gateway.status("ModifyProcessInstance", **change, more=field(9, "newer")), "UNIMPLEMENTED")
         gateway.call("ModifyProcessInstance", **change)
+        # Once more, terminating by id.
+        by_id = field(3, field(1, 0) + field(2, "task"))
+        gateway.call("ModifyProcessInstance", processInstanceKey=key, activateInstructions=[again], more=by_id)
         self.assertEqual([job.variables for job in gateway.activate("old", 9)], ['{"n":2}'])
         mapping = {"sourceElementId": "task", "targetElementId": "task"}
         plan = {"targetProcessDefinitionKey": second.processDefinitionKey, "mappingInstructions": [mapping]}
@@ -180,7 +194,9 @@ class Calls(unittest.TestCase):
         first, second = (gateway.raw("CreateProcessInstance", request, metadata=[("idempotency-key", "k")]) for _ in "12")
         self.assertEqual(first, second)
         self.assertTrue(first.endswith(field(6, "red") + field(7, "order-7")))
-        gateway.call("CompleteJob", jobKey=gateway.activate("tagged")[0].key)
+        [job] = gateway.activate("tagged")
+        self.assertEqual(newer_fields(job), field(17, UNSPECIFIED) + field(18, "red"))
+        gateway.call("CompleteJob", jobKey=job.key)
         key = messages.CreateProcessInstanceResponse.FromString(first).processInstanceKey
         self.assertEqual(instance(key)["state"], "TERMINATED")
 
@@ -194,25 +210,52 @@ class Calls(unittest.TestCase):
 
     def test_a_listener_corrects_a_user_task(self):
         listener = '<zeebe:taskListeners><zeebe:taskListener eventType="creating" type="listen"/></zeebe:taskListeners>'
-        deploy("ask", one_task("ask", "userTask", f"<extensionElements><zeebe:userTask/>{listener}</extensionElements>"))
+        inside = f'<zeebe:userTask/><zeebe:assignmentDefinition candidateUsers="cy,di"/>{listener}'
+        deploy("ask", one_task("ask", "userTask", f"<extensionElements>{inside}</extensionElements>"))
         key = gateway.start("ask")
         [job] = gateway.activate("listen")
         corrections = field(1, "ada") + field(5, field(1, "sales")) + field(6, 0)
         gateway.call("CompleteJob", jobKey=job.key, more=field(3, field(2, corrections)))
         [task] = thalweg.api.search("/v2/user-tasks", processInstanceKey=str(key))
         self.assertEqual((task["assignee"], task["candidateGroups"], task["priority"]), ("ada", ["sales"], 0))
+        newer = newer_fields(job)
+        self.assertIn(field(4, "cy") + field(4, "di"), newer)
+        last = field(9, 50) + field(10, int(task["userTaskKey"]))
+        self.assertTrue(newer.endswith(last + field(16, TASK_LISTENER) + field(17, CREATING)), newer)
 
     def test_a_worker_chooses_the_elements_of_an_ad_hoc_sub_process(self):
         def job(kind):
             return f'<extensionElements><zeebe:taskDefinition type="{kind}"/></extensionElements>'
 
         deploy("agent", one_task("agent", "adHocSubProcess", f'{job("agent")}<serviceTask id="tool">{job("tool")}</serviceTask>'))
-        gateway.start("agent")
-        key = gateway.activate("agent")[0].key
+        key = gateway.start("agent")
+        [first] = gateway.activate("agent")
+        self.assertEqual(newer_fields(first), field(16, AD_HOC_SUB_PROCESS) + field(17, UNSPECIFIED))
         result = field(4, "adHocSubProcess") + field(5, field(1, "tool") + field(2, '{"n": 1}'))
-        self.assertEqual(gateway.status("CompleteJob", jobKey=key, more=field(3, result + field(6, 1))), "UNIMPLEMENTED")
-        gateway.call("CompleteJob", jobKey=key, more=field(3, result))
-        self.assertEqual(gateway.activate("tool", fetchVariable=["n"])[0].variables, '{"n":1}')
+        unknown = field(3, result + field(99, 1))
+        self.assertEqual(gateway.status("CompleteJob", jobKey=first.key, more=unknown), "UNIMPLEMENTED")
+        gateway.call("CompleteJob", jobKey=first.key, more=field(3, result + field(5, field(1, "tool"))))
+        tools = gateway.activate("tool", 2, fetchVariable=["n"])
+        self.assertEqual([tool.variables for tool in tools], ['{"n":1}', "{}"])
+        gateway.call("CompleteJob", jobKey=tools[0].key)
+        # Fulfilled, and the other tool is canceled.
+        done = field(4, "adHocSubProcess") + field(6, 1) + field(7, 1)
+        gateway.call("CompleteJob", jobKey=gateway.activate("agent")[0].key, more=field(3, done))
+        self.assertEqual(instance(key)["state"], "COMPLETED")
+
+    def test_brackets_and_quotes_in_variables_do_not_split_jobs(self):
+        deploy("odd")
+        given = [{"a": '}"{', "b": {"c": [{}]}}, {"a": "\\", "}": '\\"}'}]
+        for values in given:
+            gateway.start("odd", **values)
+        self.assertEqual([json.loads(job.variables) for job in gateway.activate("odd", 9)], given)
+
+    def test_requests_may_be_compressed(self):
+        deploy("packed")
+        for compression, size in [(grpc.Compression.Gzip, 1_000), (grpc.Compression.Deflate, 100_000)]:
+            given = {"text": "x" * size}
+            gateway.raw("CreateProcessInstance", field(2, "packed") + field(4, json.dumps(given)), compression=compression)
+            self.assertEqual(json.loads(gateway.activate("packed")[0].variables), given)
 
     def test_variables_are_one_json_object(self):
         deploy("strict")
@@ -267,6 +310,20 @@ class Framing(unittest.TestCase):
             ("OK", "Topology", framed(b""), {"headers": {"grpc-timeout": "99999999H"}}),
         ]:
             self.assertEqual(self.client.result(self.client.send(name, body, **options))[0], expected, body)
+
+    def test_compressed_messages_are_checked(self):
+        request = gzip.compress(field(1, 7))
+        for expected, encoding, data in [
+            ("NOT_FOUND", "gzip", request),
+            ("UNIMPLEMENTED", "snappy", request),
+            ("INTERNAL", "gzip", b""),
+            ("INTERNAL", "gzip", request[:-1]),
+            ("INTERNAL", "gzip", request + b"more"),
+            ("INTERNAL", "gzip", request[:-8] + bytes(8)),
+            ("RESOURCE_EXHAUSTED", "gzip", gzip.compress(bytes(10 << 20))),
+        ]:
+            stream = self.client.send("CompleteJob", b"\1" + framed(data)[1:], headers={"grpc-encoding": encoding})
+            self.assertEqual(self.client.result(stream)[0], expected, data[:40])
 
     def test_the_server_keeps_to_the_deadline(self):
         stream = self.client.stream_jobs("nothing", headers={"grpc-timeout": "50m"})

@@ -50,9 +50,10 @@ class Access(unittest.TestCase):
         self.assertEqual(stranger.stream("work").code().name, "UNAUTHENTICATED")
         self.assertEqual(stranger.raw("Check", b"", "grpc.health.v1.Health"), b"\x08\x01")
         # A large message is not even decoded.
-        with self.assertRaises(grpc.RpcError) as raised:
-            stranger.raw("CompleteJob", b"\xff" * 100_000)
-        self.assertEqual(raised.exception.code().name, "UNAUTHENTICATED")
+        for compression in (None, grpc.Compression.Gzip):
+            with self.assertRaises(grpc.RpcError) as raised:
+                stranger.raw("CompleteJob", b"\xff" * 100_000, compression=compression)
+            self.assertEqual(raised.exception.code().name, "UNAUTHENTICATED")
         large = json.dumps({"text": "x" * 100_000})
         self.assertEqual(self.connect(self.api.authorization).status("CompleteJob", jobKey=1, variables=large), "NOT_FOUND")
         plain = Gateway(self.port)
