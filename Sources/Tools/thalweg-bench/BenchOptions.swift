@@ -63,9 +63,9 @@ struct BenchOptions: ParsableArguments {
         var load = self.load(seconds: seconds, minimum: 2)
         load.creators = max(1, self.clients / 8)
         load.workers = self.clients - load.creators
-        // Enough to keep the workers busy, but so few that the first instances end during the warm-up.
         load.activationSize = 16
-        load.openLimit = min(self.openLimit, self.scaled(load.workers * load.activationSize))
+        // As many open tasks as in the standard load, so that the first instances end during the warm-up.
+        load.openLimit = max(1, self.openLimit / TypicalProcess.tasks)
         load.warmUpSeconds *= 1.5
         return load
     }
