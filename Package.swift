@@ -114,6 +114,8 @@ let linkerFlags: [String] = {
 }
 
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
+let grpcCore: Target.Dependency = .product(name: "GRPCCore", package: "grpc-swift-2")
+let grpcProtobuf: Target.Dependency = .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf")
 let httpClient: Target.Dependency = .product(name: "AsyncHTTPClient", package: "async-http-client")
 let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
@@ -583,14 +585,14 @@ let targets: [Target] = [
         "Features/GRPC",
         named: "GRPCGateway",
         uses: [
-            "CZlib", "Gateway", "GRPCMessages", "HTTPAPI", "JSON", "ProcessEngine", lifecycle, nioCore, nioHPACK,
-            nioHTTP1, nioHTTP2, swiftProtobuf,
+            "CZlib", "Gateway", "GRPCMessages", "HTTPAPI", "JSON", "ProcessEngine", grpcCore, lifecycle, nioCore,
+            nioHPACK, nioHTTP1, nioHTTP2, swiftProtobuf,
         ]
     ),
     .library(
         "Features/GRPC/Messages",
         named: "GRPCMessages",
-        uses: [swiftProtobuf],
+        uses: [grpcCore, grpcProtobuf, swiftProtobuf],
         exclude: ["Gateway.proto", "Health.proto"]
     ),
     .library(

@@ -1,9 +1,10 @@
+import GRPCCore
 package import HTTPAPI
 import ServiceLifecycle
 
 /// Serves the Zeebe gateway protocol. Each call is translated into a request to its REST route.
 package struct GRPCService: Service {
-    private let listener: any Service
+    private let server: GRPCServer<HTTP2Transport>
 
     /// - Parameters:
     ///   - jobsPerStream: how many unfinished jobs a stream may hold.
@@ -14,12 +15,11 @@ package struct GRPCService: Service {
         jobsPerStream: Int,
         onListening: @escaping @Sendable (Int) async -> Void
     ) {
-        let dispatcher = Dispatcher(services: [
-            GatewayService.name: GatewayService(jobsPerStream: jobsPerStream).methods,
-            HealthService.name: HealthService().methods,
-        ])
-        self.listener = api.listener(for: dispatcher, port: port, onListening: onListening)
+        self.server = GRPCServer(
+            transport: HTTP2Transport { api.listener(for: $0, port: port, onListening: onListening) },
+            services: [GatewayService(jobsPerStream: jobsPerStream), HealthService()]
+        )
     }
 
-    package func run() async throws { try await self.listener.run() }
+    package func run() async throws { try await self.server.serve() }
 }

@@ -1,3 +1,4 @@
+import GRPCCore
 import HTTPAPI
 import JSON
 import NIOCore
@@ -5,11 +6,12 @@ import NIOHTTP1
 import Synchronization
 
 /// One call of a client, and its way to the REST routes.
-final class GRPCCall: Sendable {
+final class GRPCCall: ServerContext.TransportSpecific {
     enum Interruption {
         case clientLeft, deadline, shutdown
     }
 
+    let method: MethodDescriptor
     let stream: ProtocolStream
     let writer: ResponseWriter
     /// Those of the call's connection.
@@ -17,7 +19,14 @@ final class GRPCCall: Sendable {
     let headers: HTTPHeaders
     private let interruption = Mutex<Interruption?>(nil)
 
-    init(headers: HTTPHeaders, stream: ProtocolStream, writer: ResponseWriter, windows: JobWindows) {
+    init(
+        _ method: MethodDescriptor,
+        headers: HTTPHeaders,
+        stream: ProtocolStream,
+        writer: ResponseWriter,
+        windows: JobWindows
+    ) {
+        self.method = method
         self.headers = headers
         self.stream = stream
         self.writer = writer
@@ -30,16 +39,16 @@ final class GRPCCall: Sendable {
         self.stream.stopWaiting()
     }
 
-    func checkInterruption() throws(GRPCStatus) {
+    func checkInterruption() throws(RPCError) {
         switch self.interruption.withLock({ $0 }) {
         case nil: return
-        case .clientLeft?: throw GRPCStatus(code: .cancelled, message: "The client has canceled the call")
-        case .deadline?: throw GRPCStatus(code: .deadlineExceeded, message: "The call's deadline has passed")
-        case .shutdown?: throw GRPCStatus(code: .unavailable, message: "This node is shutting down. Use another node")
+        case .clientLeft?: throw RPCError(code: .cancelled, message: "The client has canceled the call")
+        case .deadline?: throw RPCError(code: .deadlineExceeded, message: "The call's deadline has passed")
+        case .shutdown?: throw RPCError(code: .unavailable, message: "This node is shutting down. Use another node")
         }
     }
 
-    func authenticate() async throws(GRPCStatus) { try await self.send(.GET, "/v2/authentication/me", bytes: []) }
+    func authenticate() async throws(RPCError) { try await self.send(.GET, "/v2/authentication/me", bytes: []) }
 
     /// Sends a JSON object, whose members `fill` writes.
     @discardableResult
@@ -58,7 +67,7 @@ final class GRPCCall: Sendable {
 
     @discardableResult
     func send(_ method: HTTPMethod, _ path: String, headers: HTTPHeaders? = nil, bytes: [UInt8])
-        async throws(GRPCStatus) -> RouteAnswer
+        async throws(RPCError) -> RouteAnswer
     {
         let head = HTTPRequestHead(version: .http2, method: method, uri: path, headers: headers ?? self.headers)
         let response = await self.stream.respond(to: head, body: bytes)
@@ -66,6 +75,36 @@ final class GRPCCall: Sendable {
         guard response.status >= 400 else { return answer }
         let problem = try? answer.object()
         let (title, detail) = (problem?.text("title") ?? "", problem?.text("detail") ?? "")
-        throw GRPCStatus(Problem(status: response.status, title: title, detail: detail))
+        throw RPCError(Problem(status: response.status, title: title, detail: detail))
+    }
+}
+
+extension ServerContext {
+    var call: GRPCCall {
+        guard let call = self.transportSpecific as? GRPCCall else { preconditionFailure("Expected a GRPCCall") }
+        return call
+    }
+}
+
+extension RPCError {
+    var status: Status { Status(code: Status.Code(self.code), message: self.message) }
+
+    /// The status that Zeebe's clients expect for a problem. They retry after RESOURCE_EXHAUSTED and UNAVAILABLE, so
+    /// a command whose outcome is unknown never gets those.
+    init(_ problem: Problem) {
+        let code: Code =
+            switch problem.status {
+            case 400: .invalidArgument
+            case 401: .unauthenticated
+            case 403: .permissionDenied
+            case 404: .notFound
+            case 409: problem.title == "ALREADY_EXISTS" ? .alreadyExists : .failedPrecondition
+            case 413, 429: .resourceExhausted
+            case 501: .unimplemented
+            case 503: problem.title == "RESOURCE_EXHAUSTED" ? .resourceExhausted : .unavailable
+            case 504: .deadlineExceeded
+            default: .internalError
+            }
+        self.init(code: code, message: problem.detail)
     }
 }

@@ -1,3 +1,4 @@
+import GRPCCore
 import GRPCMessages
 import JSON
 import NIOHTTP1
@@ -5,15 +6,15 @@ import SwiftProtobuf
 
 /// The calls about process instances.
 extension GatewayService {
-    func createProcessInstance(request: ZeebeCreateRequest, call: GRPCCall) async throws -> ZeebeInstance {
-        let answer = try await call.send(.POST, "/v2/process-instances") { try Self.write(request, to: &$0) }
+    func createProcessInstance(request: ZeebeCreateRequest, context: ServerContext) async throws -> ZeebeInstance {
+        let answer = try await context.call.send(.POST, "/v2/process-instances") { try Self.write(request, to: &$0) }
         return Self.instance(try answer.object())
     }
 
-    func createProcessInstanceWithResult(request: ZeebeAwaitRequest, call: GRPCCall) async throws
+    func createProcessInstanceWithResult(request: ZeebeAwaitRequest, context: ServerContext) async throws
         -> ZeebeInstanceResult
     {
-        let answer = try await call.send(.POST, "/v2/process-instances") { body in
+        let answer = try await context.call.send(.POST, "/v2/process-instances") { body in
             try Self.write(request.request, to: &body)
             body.member("awaitCompletion", true)
             body.member("requestTimeout", max(0, request.requestTimeout))
@@ -62,14 +63,14 @@ extension GatewayService {
         return instance
     }
 
-    func cancelProcessInstance(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.POST, "/v2/process-instances/\(request.key)/cancellation")
+    func cancelProcessInstance(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await context.call.send(.POST, "/v2/process-instances/\(request.key)/cancellation")
         return ZeebeEmpty()
     }
 
-    func modifyProcessInstance(request: ZeebeModifyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+    func modifyProcessInstance(request: ZeebeModifyRequest, context: ServerContext) async throws -> ZeebeEmpty {
         try request.refuseUnknownFields(of: "The modification")
-        try await call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/modification") { body in
+        try await context.call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/modification") { body in
             try body.objects("activateInstructions", request.activateInstructions) { body, activation in
                 body.text("elementId", activation.elementID)
                 body.key("ancestorElementInstanceKey", activation.ancestorElementInstanceKey)
@@ -87,8 +88,8 @@ extension GatewayService {
         return ZeebeEmpty()
     }
 
-    func migrateProcessInstance(request: ZeebeMigrateRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/migration") { body in
+    func migrateProcessInstance(request: ZeebeMigrateRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await context.call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/migration") { body in
             body.key("targetProcessDefinitionKey", request.plan.targetProcessDefinitionKey)
             body.objects("mappingInstructions", request.plan.mappingInstructions) { body, mapping in
                 body.text("sourceElementId", mapping.sourceElementID)
@@ -98,16 +99,16 @@ extension GatewayService {
         return ZeebeEmpty()
     }
 
-    func setVariables(request: ZeebeSetVariablesRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.PUT, "/v2/element-instances/\(request.elementInstanceKey)/variables") { body in
+    func setVariables(request: ZeebeSetVariablesRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await context.call.send(.PUT, "/v2/element-instances/\(request.elementInstanceKey)/variables") { body in
             body.member("local", request.local)
             try body.variables(request.variables)
         }
         return ZeebeEmpty()
     }
 
-    func resolveIncident(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.POST, "/v2/incidents/\(request.key)/resolution")
+    func resolveIncident(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await context.call.send(.POST, "/v2/incidents/\(request.key)/resolution")
         return ZeebeEmpty()
     }
 }

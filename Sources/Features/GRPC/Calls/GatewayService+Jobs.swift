@@ -1,3 +1,4 @@
+import GRPCCore
 import GRPCMessages
 import HTTPAPI
 import JSON
@@ -9,31 +10,36 @@ extension GatewayService {
     /// Jobs are sent in several messages of about this size, since clients refuse one of more than 4 MiB.
     private static let messageBytes = 1 << 20
 
-    func activateJobs(request: ZeebeActivateJobsRequest, call: GRPCCall) async throws {
-        let batch = try await JobBatch(activating: request, for: call, headers: call.headers)
+    func activateJobs(request: ZeebeActivateJobsRequest, response: RPCWriter<ZeebeJobs>, context: ServerContext)
+        async throws
+    {
+        let batch = try await JobBatch(activating: request, for: context.call, headers: context.call.headers)
         // A worker that streams polls as well, and a job may reach it either way.
-        let window = call.windows.window(type: request.type, worker: request.worker)
+        let window = context.call.windows.window(type: request.type, worker: request.worker)
         try await batch.deliver(inPartsOf: Self.messageBytes) { jobs, isLast in
             for job in jobs { window?.add(job) }
             var message = ZeebeJobs()
             message.jobs = jobs.map(\.message)
-            try await call.writer.send([message], isLast: isLast)
+            if isLast { context.call.writer.endWithNextWrite() }
+            try await response.write(message)
         }
     }
 
-    func streamActivatedJobs(request: ZeebeStreamJobsRequest, call: GRPCCall) async throws {
-        try await JobStream(request, size: self.jobsPerStream, call: call).run()
+    func streamActivatedJobs(request: ZeebeStreamJobsRequest, response: RPCWriter<ZeebeJob>, context: ServerContext)
+        async throws
+    {
+        try await JobStream(request, size: self.jobsPerStream, call: context.call).run(writingTo: response)
     }
 
-    func completeJob(request: ZeebeCompleteJobRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await self.finish(request.jobKey, by: "completion", call) { body in
+    func completeJob(request: ZeebeCompleteJobRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await self.finish(request.jobKey, by: "completion", context.call) { body in
             try body.variables(request.variables)
             if request.hasResult { try Self.write(request.result, to: &body) }
         }
     }
 
-    func failJob(request: ZeebeFailJobRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await self.finish(request.jobKey, by: "failure", call) { body in
+    func failJob(request: ZeebeFailJobRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await self.finish(request.jobKey, by: "failure", context.call) { body in
             body.member("retries", max(0, request.retries))
             body.member("retryBackOff", max(0, request.retryBackOff))
             body.text("errorMessage", request.errorMessage)
@@ -41,23 +47,23 @@ extension GatewayService {
         }
     }
 
-    func throwError(request: ZeebeThrowErrorRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await self.finish(request.jobKey, by: "error", call) { body in
+    func throwError(request: ZeebeThrowErrorRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await self.finish(request.jobKey, by: "error", context.call) { body in
             body.text("errorCode", request.errorCode)
             body.text("errorMessage", request.errorMessage)
             try body.variables(request.variables)
         }
     }
 
-    func updateJobRetries(request: ZeebeJobRetriesRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
+    func updateJobRetries(request: ZeebeJobRetriesRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await context.call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
             body.object("changeset") { $0.member("retries", request.retries) }
         }
         return ZeebeEmpty()
     }
 
-    func updateJobTimeout(request: ZeebeJobTimeoutRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
+    func updateJobTimeout(request: ZeebeJobTimeoutRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await context.call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
             body.object("changeset") { $0.member("timeout", max(0, request.timeout)) }
         }
         return ZeebeEmpty()

@@ -1,50 +1,23 @@
 import Foundation
+import GRPCCore
 import GRPCMessages
 import JSON
 import NIOHTTP1
 import SwiftProtobuf
 
 /// The calls about deployments, messages, decisions and the cluster. Others are in extensions.
-struct GatewayService {
-    static let name = "gateway_protocol.Gateway"
+struct GatewayService: ZeebeGateway.SimpleServiceProtocol {
     /// More than the route takes, so that it states its own limit; the body for all of them could be huge.
     private static let resourceLimit = 1_000
 
     let jobsPerStream: Int
 
-    var methods: [String: GRPCMethod] {
-        [
-            "ActivateJobs": .streaming(self.activateJobs),
-            "StreamActivatedJobs": .streaming(self.streamActivatedJobs),
-            "CompleteJob": .unary(self.completeJob),
-            "FailJob": .unary(self.failJob),
-            "ThrowError": .unary(self.throwError),
-            "UpdateJobRetries": .unary(self.updateJobRetries),
-            "UpdateJobTimeout": .unary(self.updateJobTimeout),
-            "CreateProcessInstance": .unary(self.createProcessInstance),
-            "CreateProcessInstanceWithResult": .unary(self.createProcessInstanceWithResult, mayWait: true),
-            "CancelProcessInstance": .unary(self.cancelProcessInstance),
-            "ModifyProcessInstance": .unary(self.modifyProcessInstance),
-            "MigrateProcessInstance": .unary(self.migrateProcessInstance),
-            "SetVariables": .unary(self.setVariables),
-            "ResolveIncident": .unary(self.resolveIncident),
-            "PublishMessage": .unary(self.publishMessage),
-            "BroadcastSignal": .unary(self.broadcastSignal),
-            "EvaluateConditional": .unary(self.evaluateConditional),
-            "EvaluateDecision": .unary(self.evaluateDecision),
-            "DeployResource": .unary(self.deployResource),
-            "DeployProcess": .unary(self.deployProcess),
-            "DeleteResource": .unary(self.deleteResource),
-            "Topology": .unary(self.topology),
-        ]
+    func topology(request: ZeebeEmpty, context: ServerContext) async throws -> ZeebeCluster {
+        try await context.call.send(.GET, "/v2/topology", bytes: []).decoded()
     }
 
-    func topology(request: ZeebeEmpty, call: GRPCCall) async throws -> ZeebeCluster {
-        try await call.send(.GET, "/v2/topology", bytes: []).decoded()
-    }
-
-    func publishMessage(request: ZeebeMessageRequest, call: GRPCCall) async throws -> ZeebePublication {
-        try await call.send(.POST, "/v2/messages/publication") { body in
+    func publishMessage(request: ZeebeMessageRequest, context: ServerContext) async throws -> ZeebePublication {
+        try await context.call.send(.POST, "/v2/messages/publication") { body in
             body.text("name", request.name)
             body.text("correlationKey", request.correlationKey)
             body.member("timeToLive", max(0, request.timeToLive))
@@ -54,26 +27,26 @@ struct GatewayService {
         }.decoded()
     }
 
-    func broadcastSignal(request: ZeebeSignalRequest, call: GRPCCall) async throws -> ZeebeBroadcast {
-        try await call.send(.POST, "/v2/signals/broadcast") { body in
+    func broadcastSignal(request: ZeebeSignalRequest, context: ServerContext) async throws -> ZeebeBroadcast {
+        try await context.call.send(.POST, "/v2/signals/broadcast") { body in
             body.text("signalName", request.signalName)
             body.text("tenantId", request.tenantID)
             try body.variables(request.variables)
         }.decoded()
     }
 
-    func evaluateConditional(request: ZeebeConditionalRequest, call: GRPCCall) async throws
+    func evaluateConditional(request: ZeebeConditionalRequest, context: ServerContext) async throws
         -> ZeebeConditionalResult
     {
-        try await call.send(.POST, "/v2/conditionals/evaluation") { body in
+        try await context.call.send(.POST, "/v2/conditionals/evaluation") { body in
             body.key("processDefinitionKey", request.processDefinitionKey)
             body.text("tenantId", request.tenantID)
             try body.variables(request.variables)
         }.decoded()
     }
 
-    func evaluateDecision(request: ZeebeDecisionRequest, call: GRPCCall) async throws -> ZeebeDecisionResult {
-        try await call.send(.POST, "/v2/decision-definitions/evaluation") { body in
+    func evaluateDecision(request: ZeebeDecisionRequest, context: ServerContext) async throws -> ZeebeDecisionResult {
+        try await context.call.send(.POST, "/v2/decision-definitions/evaluation") { body in
             body.text("decisionDefinitionId", request.decisionID)
             if request.decisionID.isEmpty { body.key("decisionDefinitionKey", request.decisionKey) }
             body.text("tenantId", request.tenantID)
@@ -81,25 +54,25 @@ struct GatewayService {
         }.decoded()
     }
 
-    func deleteResource(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.POST, "/v2/resources/\(request.key)/deletion")
+    func deleteResource(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {
+        try await context.call.send(.POST, "/v2/resources/\(request.key)/deletion")
         return ZeebeEmpty()
     }
 
-    func deployResource(request: ZeebeDeployRequest, call: GRPCCall) async throws -> ZeebeDeployment {
+    func deployResource(request: ZeebeDeployRequest, context: ServerContext) async throws -> ZeebeDeployment {
         let boundary = UUID().uuidString
-        var headers = call.headers
+        var headers = context.call.headers
         headers.add(name: "Content-Type", value: "multipart/form-data; boundary=\(boundary)")
         let body = try Self.multipartBody(request, boundary: boundary)
-        let answer = try await call.send(.POST, "/v2/deployments", headers: headers, bytes: body)
+        let answer = try await context.call.send(.POST, "/v2/deployments", headers: headers, bytes: body)
         var deployment: ZeebeDeployment = try answer.decoded()
         // The protocol has no entry for other kinds of files.
         deployment.deployments.removeAll { $0 == ZeebeDeployment.Item() }
         return deployment
     }
 
-    func deployProcess(request: ZeebeDeployRequest, call: GRPCCall) async throws -> ZeebeProcessDeployment {
-        let deployment = try await self.deployResource(request: request, call: call)
+    func deployProcess(request: ZeebeDeployRequest, context: ServerContext) async throws -> ZeebeProcessDeployment {
+        let deployment = try await self.deployResource(request: request, context: context)
         var response = ZeebeProcessDeployment()
         response.key = deployment.deploymentKey
         response.processes = deployment.deployments.filter(\.hasProcessDefinition).map(\.processDefinition)
@@ -109,7 +82,7 @@ struct GatewayService {
     private static func multipartBody(_ request: ZeebeDeployRequest, boundary: String) throws -> [UInt8] {
         guard request.resources.count <= Self.resourceLimit else {
             let message = "The deployment has too many resources (\(request.resources.count)). Deploy them in parts"
-            throw GRPCStatus(code: .invalidArgument, message: message)
+            throw RPCError(code: .invalidArgument, message: message)
         }
         var body: [UInt8] = []
         func add(_ parameters: String, _ content: some Sequence<UInt8>) {
@@ -120,11 +93,16 @@ struct GatewayService {
         if !request.tenantID.isEmpty { add("name=tenantId", request.tenantID.utf8) }
         for resource in request.resources {
             guard resource.name.utf8.allSatisfy({ $0 >= 0x20 }) else {
-                throw GRPCStatus(code: .invalidArgument, message: "A resource's name must not have control characters")
+                throw RPCError(code: .invalidArgument, message: "A resource's name must not have control characters")
             }
             let name = resource.name.unicodeScalars.map { $0 == "\"" || $0 == "\\" ? "\\\($0)" : String($0) }.joined()
             add("name=resources; filename=\"\(name)\"", resource.content)
         }
         return body + "--\(boundary)--\r\n".utf8
     }
+}
+
+extension MethodDescriptor {
+    /// Whether a call may wait for long. Others need no timer for their deadline, since commands are never abandoned.
+    var mayWait: Bool { self.type != .unary || self == ZeebeGateway.Method.CreateProcessInstanceWithResult.descriptor }
 }

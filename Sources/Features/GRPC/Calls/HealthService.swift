@@ -1,28 +1,28 @@
+import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
 
 /// Says whether this node takes commands, as `/thalweg/v1/ready` does. It needs no login.
-struct HealthService {
-    static let name = "grpc.health.v1.Health"
-    private static let services = ["", GatewayService.name]
+struct HealthService: StandardHealth.SimpleServiceProtocol {
+    private static let services = ["", ZeebeGateway.descriptor.fullyQualifiedService]
 
-    var methods: [String: GRPCMethod] { ["Check": .unary(self.check), "Watch": .streaming(self.watch)] }
-
-    func check(request: StandardHealthRequest, call: GRPCCall) async throws -> StandardHealthReport {
-        let report = await Self.report(on: request.service, call)
+    func check(request: StandardHealthRequest, context: ServerContext) async throws -> StandardHealthReport {
+        let report = await Self.report(on: request.service, context.call)
         guard report.status != .serviceUnknown else {
-            throw GRPCStatus(Problem.notFound("No service named \(Problem.quoted(request.service)) exists"))
+            throw RPCError(Problem.notFound("No service named \(Problem.quoted(request.service)) exists"))
         }
         return report
     }
 
-    func watch(request: StandardHealthRequest, call: GRPCCall) async throws {
+    func watch(request: StandardHealthRequest, response: RPCWriter<StandardHealthReport>, context: ServerContext)
+        async throws
+    {
         var last: StandardHealthReport?
         while true {
-            try call.checkInterruption()
-            let report = await Self.report(on: request.service, call)
-            if report != last { try await call.writer.send([report]) }
+            try context.call.checkInterruption()
+            let report = await Self.report(on: request.service, context.call)
+            if report != last { try await response.write(report) }
             last = report
             // Not a long wait: strangers could use those up. The stream makes way when the server is full.
             try await Task.sleep(for: .seconds(1))

@@ -1,3 +1,4 @@
+import GRPCCore
 import HTTPAPI
 import JSON
 import SwiftProtobuf
@@ -24,7 +25,7 @@ extension JSONWriter {
         do {
             try JSONScanner.validate(bytes)
         } catch {
-            throw GRPCStatus(code: .invalidArgument, message: "The variables are not valid JSON: \(error)")
+            throw RPCError(code: .invalidArgument, message: "The variables are not valid JSON: \(error)")
         }
         self.key("variables")
         self.raw(bytes)
@@ -56,6 +57,6 @@ extension Message {
     func refuseUnknownFields(of what: String) throws {
         guard self.unknownFields != UnknownStorage() else { return }
         let message = "\(what) has fields that are not supported over gRPC. Use the REST API for it"
-        throw GRPCStatus(code: .unimplemented, message: message)
+        throw RPCError(code: .unimplemented, message: message)
     }
 }

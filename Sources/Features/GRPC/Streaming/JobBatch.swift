@@ -1,3 +1,4 @@
+import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
@@ -41,7 +42,7 @@ struct JobBatch {
             self.call.stream.backend.giveBack(rest.map { ($0.message.key, $0.lease) })
             withExtendedLifetime(room) {}
         }
-        guard room.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw GRPCStatus(Problem.noRoomForAnswer) }
+        guard room.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw RPCError(Problem.noRoomForAnswer) }
         while !rest.isEmpty {
             try self.call.checkInterruption()
             var total = 0

@@ -1,3 +1,4 @@
+import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
@@ -37,7 +38,7 @@ struct JobStream {
         self.request.tenantIds = request.tenantIds
     }
 
-    func run() async throws {
+    func run(writingTo response: RPCWriter<ZeebeJob>) async throws {
         let window = JobWindow(type: self.request.type, worker: self.request.worker, backend: self.call.stream.backend)
         self.call.windows.open(window)
         defer { self.call.windows.close(window) }
@@ -47,9 +48,9 @@ struct JobStream {
         while true {
             do {
                 try await self.waitForRoom(in: window)
-                try await self.push(window, waiting: isFirst ? -1 : Self.pollMilliseconds)
+                try await self.push(window, waiting: isFirst ? -1 : Self.pollMilliseconds, to: response)
                 (isFirst, failingSince) = (false, nil)
-            } catch let error as GRPCStatus {
+            } catch let error as RPCError {
                 try self.call.checkInterruption()
                 let since = failingSince ?? .now
                 failingSince = since
@@ -57,14 +58,14 @@ struct JobStream {
                 if isFirst, !mayPass { throw error }
                 // Workers open a new stream after this status, with a new token if theirs has expired.
                 guard mayPass, .now - since < Self.patience else {
-                    throw GRPCStatus(code: .unavailable, message: error.message)
+                    throw RPCError(code: .unavailable, message: error.message)
                 }
                 try? await Task.sleep(for: Self.retryPause)
             }
         }
     }
 
-    private func push(_ window: JobWindow, waiting milliseconds: Int64) async throws {
+    private func push(_ window: JobWindow, waiting milliseconds: Int64, to response: RPCWriter<ZeebeJob>) async throws {
         try self.call.checkInterruption()
         var request = self.request
         request.maxJobsToActivate = Int32(max(1, min(Self.batchSize, self.size - window.count)))
@@ -72,7 +73,7 @@ struct JobStream {
         let batch = try await JobBatch(activating: request, for: self.call, headers: self.headers)
         try await batch.deliver(inPartsOf: Self.partBytes) { jobs, _ in
             for job in jobs { window.add(job) }
-            try await self.call.writer.send(jobs.map(\.message))
+            try await response.write(contentsOf: jobs.map(\.message))
         }
     }
 
@@ -88,7 +89,7 @@ struct JobStream {
                 }
             }
         } catch {
-            throw GRPCStatus(error)
+            throw RPCError(error)
         }
     }
 

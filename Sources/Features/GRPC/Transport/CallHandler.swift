@@ -1,3 +1,4 @@
+import GRPCCore
 import HTTPAPI
 import NIOCore
 import NIOHPACK
@@ -12,7 +13,7 @@ final class CallHandler: ChannelInboundHandler {
 
     private enum Phase {
         case new
-        case receiving(GRPCMethod, GRPCCall)
+        case receiving(GRPCCall)
         case running(GRPCCall)
         /// Whatever else comes is dropped.
         case answered
@@ -25,7 +26,7 @@ final class CallHandler: ChannelInboundHandler {
 
     private let stream: ProtocolStream
     private let windows: JobWindows
-    private let methods: [String: GRPCMethod]
+    private let dispatcher: Dispatcher
     private var message: IncomingMessage
     private var phase = Phase.new
     private var isRequestOpen = true
@@ -34,10 +35,10 @@ final class CallHandler: ChannelInboundHandler {
     /// Closes the stream if its client keeps the server waiting.
     private var patience: Scheduled<Void>?
 
-    init(_ stream: ProtocolStream, windows: JobWindows, methods: [String: GRPCMethod]) {
+    init(_ stream: ProtocolStream, windows: JobWindows, dispatcher: Dispatcher) {
         self.stream = stream
         self.windows = windows
-        self.methods = methods
+        self.dispatcher = dispatcher
         self.message = IncomingMessage(
             limit: stream.backend.configuration.limits.bodyBytes,
             room: stream.roomForRequest()
@@ -45,7 +46,7 @@ final class CallHandler: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        do throws(GRPCStatus) {
+        do throws(RPCError) {
             switch Self.unwrapInboundIn(data) {
             case .headers(let frame):
                 if frame.endStream { self.isRequestOpen = false }
@@ -57,11 +58,11 @@ final class CallHandler: ChannelInboundHandler {
                 }
             default: return
             }
-            if !self.isRequestOpen, case .receiving(let method, let call) = self.phase {
-                self.run(method, call, try self.message.take(), context)
+            if !self.isRequestOpen, case .receiving(let call) = self.phase {
+                self.run(call, try self.message.take(), context)
             }
         } catch {
-            self.refuse(ResponseWriter.headers.ending(with: error), context)
+            self.refuse(ResponseWriter.headers.ending(with: error.status), context)
         }
     }
 
@@ -88,21 +89,21 @@ final class CallHandler: ChannelInboundHandler {
         if case .running(let call) = self.phase { call.interrupt(.clientLeft) } else { self.stream.end() }
     }
 
-    private func begin(_ headers: HPACKHeaders, _ context: ChannelHandlerContext) throws(GRPCStatus) {
+    private func begin(_ headers: HPACKHeaders, _ context: ChannelHandlerContext) throws(RPCError) {
         guard headers.first(name: ":method") == "POST",
             headers.first(name: "content-type")?.hasPrefix("application/grpc") == true
         else { return self.refuse([":status": "415"], context) }
         let path = headers.first(name: ":path") ?? ""
-        guard let method = self.methods[path] else {
-            throw GRPCStatus(Problem.unsupported("The method \(Problem.quoted(path))"))
+        guard let method = self.dispatcher.methods[path] else {
+            throw RPCError(Problem.unsupported("The method \(Problem.quoted(path))"))
         }
         var passed = HTTPHeaders()
         for name in Self.passedHeaders {
             if let value = headers.first(name: name) { passed.add(name: name, value: value) }
         }
-        let writer = ResponseWriter(context.channel, self.stream)
-        let call = GRPCCall(headers: passed, stream: self.stream, writer: writer, windows: self.windows)
-        self.phase = .receiving(method, call)
+        let writer = ResponseWriter(context.channel, self.stream, isStreaming: method.type != .unary)
+        let call = GRPCCall(method, headers: passed, stream: self.stream, writer: writer, windows: self.windows)
+        self.phase = .receiving(call)
         self.message.encoding = headers.first(name: "grpc-encoding")
         if method.mayWait, let timeout = headers.first(name: "grpc-timeout").flatMap(Self.timeout) {
             self.deadline = context.eventLoop.scheduleTask(in: timeout) { call.interrupt(.deadline) }
@@ -116,17 +117,12 @@ final class CallHandler: ChannelInboundHandler {
         return nanoseconds < 1e18 ? .nanoseconds(Int64(nanoseconds)) : nil
     }
 
-    private func run(
-        _ method: GRPCMethod,
-        _ call: GRPCCall,
-        _ message: IncomingMessage,
-        _ context: ChannelHandlerContext
-    ) {
+    private func run(_ call: GRPCCall, _ message: IncomingMessage, _ context: ChannelHandlerContext) {
         self.phase = .running(call)
-        let loop = context.eventLoop
+        let (dispatcher, loop) = (self.dispatcher, context.eventLoop)
         let handler = NIOLoopBound(self, eventLoop: loop)
         self.stream.start {
-            await method.run(message, of: call)
+            await dispatcher.dispatch(message, of: call)
             if loop.inEventLoop { handler.value.finish() } else { loop.execute { handler.value.finish() } }
         }
     }

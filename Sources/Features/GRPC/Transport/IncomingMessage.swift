@@ -1,4 +1,5 @@
 import CZlib
+import GRPCCore
 import HTTPAPI
 import NIOCore
 
@@ -25,21 +26,21 @@ struct IncomingMessage {
     }
 
     /// Refuses a message that is too large as soon as its prefix has come.
-    mutating func append(_ part: ByteBuffer) throws(GRPCStatus) {
+    mutating func append(_ part: ByteBuffer) throws(RPCError) {
         part.withUnsafeReadableBytes { self.bytes.append(contentsOf: $0) }
         guard let length else { return }
         self.isCompressed = self.bytes[0] != 0
         guard !self.isCompressed || Self.encodings.contains(self.encoding ?? "") else {
             let message = "The message's compression is not supported. Use gzip or deflate, or turn compression off"
-            throw GRPCStatus(code: .unimplemented, message: message)
+            throw RPCError(code: .unimplemented, message: message)
         }
-        guard length <= self.limit else { throw GRPCStatus(Problem.tooLarge(limit: self.limit)) }
+        guard length <= self.limit else { throw RPCError(Problem.tooLarge(limit: self.limit)) }
         guard self.bytes.count <= Self.prefixBytes + length else { throw Self.notOneMessage }
-        guard self.room.resize(to: self.bytes.count) else { throw GRPCStatus(Problem.noRoomForBody) }
+        guard self.room.resize(to: self.bytes.count) else { throw RPCError(Problem.noRoomForBody) }
     }
 
     /// Hands the message over once the request has ended.
-    mutating func take() throws(GRPCStatus) -> IncomingMessage {
+    mutating func take() throws(RPCError) -> IncomingMessage {
         guard self.length == self.bytes.count - Self.prefixBytes else { throw Self.notOneMessage }
         self.bytes.removeFirst(Self.prefixBytes)
         defer { self.bytes = [] }
@@ -52,24 +53,24 @@ struct IncomingMessage {
     }
 
     /// The bytes to decode, of a message that has been taken.
-    func content(for call: GRPCCall) async throws(GRPCStatus) -> [UInt8] {
+    func content(for call: GRPCCall) async throws(RPCError) -> [UInt8] {
         let small = min(self.limit, BodyRoom.freeBytes)
         if let content = try self.content(upTo: small) { return content }
         // Decoding takes several times a message's size, so strangers' large ones are refused before that.
         if call.stream.isStranger { try await call.authenticate() }
         guard let content = try self.content(upTo: self.limit) else {
-            throw GRPCStatus(Problem.tooLarge(limit: self.limit))
+            throw RPCError(Problem.tooLarge(limit: self.limit))
         }
         guard self.room.resize(to: content.count + (self.isCompressed ? self.bytes.count : 0)) else {
-            throw GRPCStatus(Problem.noRoomForBody)
+            throw RPCError(Problem.noRoomForBody)
         }
         return content
     }
 
     /// Nil if it has more bytes than that.
-    private func content(upTo limit: Int) throws(GRPCStatus) -> [UInt8]? {
+    private func content(upTo limit: Int) throws(RPCError) -> [UInt8]? {
         guard self.isCompressed else { return self.bytes.count <= limit ? self.bytes : nil }
-        let damage = GRPCStatus(code: .internalError, message: "The compressed message is damaged or incomplete")
+        let damage = RPCError(code: .internalError, message: "The compressed message is damaged or incomplete")
         var (stream, status) = (z_stream(), Z_OK)
         let content = [UInt8](unsafeUninitializedCapacity: limit + 1) { output, count in
             self.bytes.withUnsafeBufferPointer { input in
@@ -93,7 +94,7 @@ struct IncomingMessage {
         return content.withUnsafeBufferPointer { Array($0) }
     }
 
-    private static var notOneMessage: GRPCStatus {
-        GRPCStatus(code: .internalError, message: "A request must consist of exactly one complete message")
+    private static var notOneMessage: RPCError {
+        RPCError(code: .internalError, message: "A request must consist of exactly one complete message")
     }
 }

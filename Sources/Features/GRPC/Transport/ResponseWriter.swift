@@ -1,51 +1,74 @@
+import GRPCCore
 import HTTPAPI
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
-import SwiftProtobuf
 import Synchronization
 
 /// Writes the response of one call. Headers go out with the first message, because clients retry a failed call only if
 /// nothing but its status has come.
-final class ResponseWriter: Sendable {
+final class ResponseWriter: ClosableRPCWriterProtocol {
+    typealias Element = RPCResponsePart<[UInt8]>
     private typealias Frame = HTTP2Frame.FramePayload
 
     static let headers: HPACKHeaders = [
         ":status": "200", "content-type": "application/grpc",
         "grpc-accept-encoding": IncomingMessage.encodings.joined(separator: ","),
     ]
-    private static let success = HPACKHeaders().ending(with: .ok)
+    private static let ok = Status(code: .ok, message: "")
+    private static let success = HPACKHeaders().ending(with: ResponseWriter.ok)
+    /// Replaces UNKNOWN, the library's status for an error that is not an `RPCError`.
+    private static let failure = Status(code: .internalError, message: "The call failed with an internal error")
 
     private let channel: any Channel
     private let stream: ProtocolStream
+    private let isStreaming: Bool
+    private let isNextLast = Atomic(false)
     private let hasBegun = Atomic(false)
     private let hasEnded = Atomic(false)
     private let waits = Atomic(false)
 
-    init(_ channel: any Channel, _ stream: ProtocolStream) {
+    init(_ channel: any Channel, _ stream: ProtocolStream, isStreaming: Bool) {
         self.channel = channel
         self.stream = stream
+        self.isStreaming = isStreaming
     }
 
     /// Whether the client has yet to take a message.
     var isWaiting: Bool { self.waits.load(ordering: .relaxed) }
 
-    /// Writes the one message of a call. A small one is not waited for, and is flushed with the status.
-    func reply(_ message: some Message) async throws {
-        let buffer = try self.framed([message])
-        guard buffer.readableBytes <= BodyRoom.freeBytes else { return try await self.send(buffer, isLast: true) }
-        self.write(buffer, promise: nil)
+    /// Says that the call succeeds with its next write, so that its status can go with those messages.
+    func endWithNextWrite() { self.isNextLast.store(true, ordering: .relaxed) }
+
+    func write(_ element: Element) async throws {
+        switch element {
+        case .metadata: break
+        case .message(let bytes): try await self.send([bytes])
+        case .status(let status, _): self.end(status.code == .unknown ? Self.failure : status)
+        }
     }
 
-    /// Returns when flow control has let the messages through.
-    ///
-    /// - Parameter isLast: whether the call has succeeded, so that its status can go with them.
-    func send(_ messages: [some Message], isLast: Bool = false) async throws {
-        try await self.send(try self.framed(messages), isLast: isLast)
+    /// Messages that follow each other are written together.
+    func write(contentsOf elements: some Sequence<Element>) async throws {
+        var messages: [[UInt8]] = []
+        for element in elements {
+            if case .message(let bytes) = element {
+                messages.append(bytes)
+            } else {
+                try await self.send(exchange(&messages, with: []))
+                try await self.write(element)
+            }
+        }
+        try await self.send(messages)
     }
+
+    /// The status has ended the stream.
+    func finish() {}
+
+    func finish(throwing error: any Error) { self.channel.close(promise: nil) }
 
     /// Does nothing if the status has been written.
-    func end(_ status: GRPCStatus) {
+    func end(_ status: Status) {
         guard !self.hasEnded.exchange(true, ordering: .relaxed) else { return }
         let fields =
             if !self.hasBegun.load(ordering: .relaxed) {
@@ -58,10 +81,9 @@ final class ResponseWriter: Sendable {
         self.channel.writeAndFlush(Frame.headers(.init(headers: fields, endStream: true)), promise: nil)
     }
 
-    private func framed(_ messages: [some Message]) throws -> ByteBuffer {
-        let encoded: [[UInt8]] = try messages.map { try $0.serializedBytes(partial: true) }
-        var buffer = self.channel.allocator.buffer(capacity: encoded.reduce(0) { $0 + 5 + $1.count })
-        for bytes in encoded {
+    private func framed(_ messages: [[UInt8]]) -> ByteBuffer {
+        var buffer = self.channel.allocator.buffer(capacity: messages.reduce(0) { $0 + 5 + $1.count })
+        for bytes in messages {
             buffer.writeInteger(UInt8(0))
             buffer.writeInteger(UInt32(bytes.count))
             buffer.writeBytes(bytes)
@@ -76,7 +98,15 @@ final class ResponseWriter: Sendable {
         self.channel.write(Frame.data(.init(data: .byteBuffer(buffer))), promise: promise)
     }
 
-    private func send(_ buffer: ByteBuffer, isLast: Bool) async throws {
+    /// Returns when flow control has let the messages through. A small single response is flushed with its status
+    /// instead.
+    private func send(_ messages: [[UInt8]]) async throws {
+        guard !messages.isEmpty else { return }
+        let buffer = self.framed(messages)
+        guard self.isStreaming || buffer.readableBytes > BodyRoom.freeBytes else {
+            return self.write(buffer, promise: nil)
+        }
+        let isLast = !self.isStreaming || self.isNextLast.load(ordering: .relaxed)
         // It is sent even where there is no room, since a command's result cannot be asked for again.
         let room = self.stream.roomForAnswer()
         _ = room.resize(to: buffer.readableBytes)
@@ -94,7 +124,7 @@ final class ResponseWriter: Sendable {
         }
         let written = self.channel.eventLoop.makePromise(of: Void.self)
         self.write(buffer, promise: written)
-        if isLast { self.end(.ok) } else { self.channel.flush() }
+        if isLast { self.end(Self.ok) } else { self.channel.flush() }
         try await written.futureResult.get()
     }
 }
@@ -104,7 +134,7 @@ extension HPACKHeaders {
     private static let messageBytes = 2_000
 
     /// These fields and those of a status.
-    func ending(with status: GRPCStatus) -> HPACKHeaders {
+    func ending(with status: Status) -> HPACKHeaders {
         var headers = self
         headers.add(name: "grpc-status", value: String(status.code.rawValue))
         guard !status.message.isEmpty else { return headers }
