@@ -137,6 +137,15 @@ class Bindings(TypesCase):
             self.api.send("POST", f"/v2/resources/{key}/deletion")
         self.start("latest", person=CHILD)
 
+    def test_the_list_has_pages(self):
+        self.deploy(pageA=PERSON, pageB=PERSON, pageC=PERSON)
+        self.deploy(pageB=ADULT)
+        path = "/thalweg/v1/types?prefix=page&limit=2"
+        first = self.api.call("GET", path)
+        self.assertEqual([(item["name"], item["version"]) for item in first["items"]], [("pageA", 1), ("pageB", 2)])
+        second = self.api.call("GET", f"{path}&after={first['next']}")
+        self.assertEqual(([item["name"] for item in second["items"]], second["next"]), (["pageC"], None))
+
     def test_unknown_types(self):
         self.assert_refused(self.try_deploy(model("unknown", type="person@9")), "'person@9' is not deployed")
         self.assertNotIn("warnings", self.deploy(model("foreign", type="xsd:string")))

@@ -44,6 +44,15 @@ class RepositoryTests(ServiceCase):
         self.call(f"/v2/resources/{first['resourceKey']}/deletion", {})
         self.assertEqual(self.listed("versioned"), [])
 
+    def test_the_listing_has_pages_and_names_the_files(self):
+        self.deploy(paged_a=halls("p"), paged_b=halls("p"))
+        asked = {"prefix": "paged", "limit": 1}
+        first = self.call("/thalweg/v1/services/listing", asked)
+        second = self.call("/thalweg/v1/services/listing", asked | {"after": first["next"]})
+        self.assertEqual(([len(first["items"]), len(second["items"])], second["next"]), ([1, 1], None))
+        file = self.thalweg.api.call("GET", f"/v2/resources/{second['items'][0]['resourceKey']}")
+        self.assertEqual(file["resourceId"], second["items"][0]["description"])
+
     def test_a_rule_is_tried_without_running_anything(self):
         """E41."""
         parts = own("requirement", name="most", value="=budget"), rule("services[price <= most]")

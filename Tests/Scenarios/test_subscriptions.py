@@ -66,6 +66,16 @@ class Subscriptions(Case):
     def alarms(self):
         return self.thalweg.cli("alarms", "--json").stdout
 
+    def test_the_list_has_pages(self):
+        for name, start in [("paged-b", "earliest"), ("paged-a", "latest")]:
+            subscribe(self.api, name, types=["*"], **{"from": start})
+            self.addCleanup(self.api.send, "DELETE", f"{OWN}/subscriptions/{name}")
+        path = f"{OWN}/subscriptions?prefix=paged-&limit=1"
+        for query, name, behind in [("", "a", "paged-a"), ("&after=paged-a", "b", None), ("&sort=urgency", "b", None)]:
+            page = self.api.call("GET", path + query)
+            self.assertEqual(([item["name"] for item in page["items"]], page["next"]), ([f"paged-{name}"], behind))
+        self.assert_refused(400, "'sort' must be", "GET", f"{path}&sort=lag")
+
     # Pulling
 
     def test_the_command_prints_and_acknowledges(self):

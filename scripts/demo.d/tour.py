@@ -146,7 +146,9 @@ def add_databases(cluster: Cluster) -> None:
         cluster.call("PUT", f"/thalweg/v1/connections/{name}", {"type": "sqlite", "settings": settings})
     for process in ("customer-tables", "sales-table", "customers"):
         cluster.complete(process)
-    hourly = {"processDefinitionId": "customers", "cron": "15 * * * *", "timeZone": "UTC"}
+    holidays = [{"name": "New Year", "yearly": "01-01"}, {"name": "Good Friday", "easter": -2}]
+    cluster.call("PUT", "/thalweg/v1/calendars/office", {"holidays": holidays})
+    hourly = {"processDefinitionId": "customers", "cron": "15 * * * *", "timeZone": "UTC", "calendar": "office"}
     cluster.call("PUT", "/thalweg/v1/schedules/customers", hourly)
 
 

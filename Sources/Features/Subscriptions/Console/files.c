@@ -11,6 +11,9 @@ static const void *const files[] = {
     "assets/pages/subscriptions.mjs", (const unsigned char[]){
 #embed "assets/pages/subscriptions.mjs"
     , 0},
+    "assets/pages/webhook-secret.mjs", (const unsigned char[]){
+#embed "assets/pages/webhook-secret.mjs"
+    , 0},
     "assets/panels/subscriptions.mjs", (const unsigned char[]){
 #embed "assets/panels/subscriptions.mjs"
     , 0},

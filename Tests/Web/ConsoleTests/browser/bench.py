@@ -2,7 +2,6 @@
 
 import argparse
 import contextlib
-import json
 import multiprocessing
 import os
 import pathlib
@@ -16,41 +15,14 @@ from playwright.sync_api import expect
 from bare import BareBrowser
 from browser import new_page
 from endurance import SLACK, growth
+from large import AWAIT_TEXT, OPEN, large_lists, p95
+from sending import start_many
 from servers import Node, chain, eventually, example, model
 
 STRAIGHT = model("load", '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="e"/><endEvent id="e"/>')
 LOAD = [{"processDefinitionId": "load", "variables": {"orderId": "7", "total": 40}}]
 # Instances that one of two servers gets at a time.
 TURN = 4_000
-# Notes when a text has come into the page and the frame with it is drawn.
-AWAIT_TEXT = """text => { window.seen = new Promise(resolve => new MutationObserver((_, observer) => {
-    if (!document.querySelector('.page')?.textContent.includes(text)) return;
-    observer.disconnect();
-    requestAnimationFrame(() => setTimeout(() => resolve(Date.now())));
-}).observe(document, { subtree: true, childList: true, characterData: true })) }"""
-
-
-def p95(values):
-    return sorted(values)[min(len(values) - 1, int(0.95 * len(values)))]
-
-
-def start_many(port, bodies, started, limit=None, connections=32):
-    """Starts instances as fast as the server answers, until there are `limit` or the process is ended."""
-    head = "POST /v2/process-instances HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{}"
-    requests = [head.format(len(text), text).encode() for text in map(json.dumps, bodies)]
-    lines = [socket.create_connection(("127.0.0.1", port)) for _ in range(connections)]
-    while limit is None or started.value < limit:
-        used = lines[: limit and limit - started.value]
-        for place, line in enumerate(used):
-            line.sendall(requests[(started.value + place) % len(requests)])
-        for line in used:
-            reply = line.recv(65_536)
-            while not reply.endswith(b"}"):
-                reply += line.recv(65_536) or exit("The server has closed a connection")
-            assert reply.startswith(b"HTTP/1.1 200"), reply
-        started.value += len(used)
-    for line in lines:
-        line.close()
 
 
 def listen(port, count=19):
@@ -157,8 +129,7 @@ def list_page(node, page, count):
         page.evaluate("location.hash = '#/about'")
         expect(page.locator("h1")).to_have_text("About Thalweg")
         page.evaluate(AWAIT_TEXT, " found")
-        go = "async hash => { const begin = Date.now(); location.hash = hash; return await seen - begin }"
-        lengths.append(page.evaluate(go, "#/instances?state=all"))
+        lengths.append(page.evaluate(OPEN, "#/instances?state=all"))
     yield f"list page over {count:,} instances", f"{statistics.median(lengths):.0f} ms", "300 ms"
 
 
@@ -219,6 +190,7 @@ PARTS = {
     ("first",): first_page,
     ("clients",): cost_of_listeners,
     ("pixel", "list"): under_load,
+    ("large",): large_lists,
     ("diagram",): large_diagram,
     ("tab",): open_tab,
 }
@@ -237,11 +209,13 @@ if __name__ == "__main__":
         "--quick", action="store_true", help="short turns, few samples, no more instances than the load makes"
     )
     parser.add_argument("--tokens", type=int, default=10_000, help="instances on the large diagram")
+    parser.add_argument("--rows", type=int, help="runs, and objects, behind the large lists (a million; quick: 10,000)")
     every = [name for names in PARTS for name in names]
     parser.add_argument("--only", nargs="+", choices=every, default=every, help="leave out the other measurements")
     options = parser.parse_args()
     sizes = (2, 10, 15, 0, 1) if options.quick else (4, 20, 100, 1_000_000, 8)
     options.rounds, options.turns, options.samples, options.instances, options.hours = sizes
+    options.rows = options.rows or options.instances or 10_000
     # No child inherits the threads and pipes by which the browser is driven.
     multiprocessing.set_start_method("spawn")
     print(f"{'measurement':<60}{'found':<28}at most")

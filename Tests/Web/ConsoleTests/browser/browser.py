@@ -15,6 +15,13 @@ PICTURES = pathlib.Path(os.environ.get("THALWEG_PICTURES", PROJECT / ".build" / 
 IS_THOROUGH = os.environ.get("THALWEG_CONSOLE_THOROUGH") == "1"
 RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]
 MARKUP = "<img src=x onerror=alert(1)>"
+WATCH_FOCUS = """() => {
+    const all = document.querySelectorAll('.page :is(a[href], button, input, select, textarea, summary, [tabindex="0"])');
+    window.unreached = new Set([...all].filter(one => one.checkVisibility() && !one.disabled));
+    document.onkeyup = () => document.activeElement.matches(':focus-visible') && unreached.delete(document.activeElement);
+    document.getElementById('content').focus();
+    return unreached.size;
+}"""
 
 thorough = unittest.skipUnless(IS_THOROUGH, "takes long; run with --thorough")
 expect.set_options(timeout=PATIENCE * 1_000)
@@ -108,6 +115,15 @@ class BrowserTest(unittest.TestCase):
         self.assertEqual([(fault["id"], fault["nodes"][0]["html"]) for fault in found], [])
         wide = page.evaluate("document.documentElement.scrollWidth - innerWidth")
         self.assertLessEqual(wide, 0, "the page is wider than the screen")
+
+    def check_keyboard(self, page):
+        """The tab key reaches every control of the page and shows where it is."""
+        count = page.evaluate(WATCH_FOCUS)
+        for _ in range(2 * count + 10):
+            if page.evaluate("unreached.size") == 0:
+                break
+            page.keyboard.press("Tab")
+        self.assertEqual(page.evaluate("[...unreached].filter(one => one.isConnected).map(one => one.outerHTML)"), [])
 
     def expect_told(self, page, text):
         expect(page.locator(".notice", has_text=text).last).to_be_visible()

@@ -48,9 +48,11 @@ def nightly(code="$1"):
 
 class Receiver(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
-        event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        event = json.loads(body)
         if self.server.accepts:
             self.server.events.append(event)
+            self.server.last = self.headers, body
         self.send_response(204 if self.server.accepts else 500)
         self.end_headers()
 
@@ -59,7 +61,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 
 
 class Desk(contextlib.ExitStack):
-    def __init__(self):
+    def __init__(self, *options):
         super().__init__()
         root = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="thalweg-console-")))
         key, self.folder = root / "key", root / "files"
@@ -68,7 +70,7 @@ class Desk(contextlib.ExitStack):
         key.write_text(secrets.token_hex(32))
         runner = ["--runner", "--runner-allow-command", "/bin/sh", "--runner-allow-folder", str(self.folder)]
         keys = ["--secrets-key-file", str(key), "--webhook-allow-network", "127.0.0.1"]
-        self.node = self.enter_context(Node("--auth", "--console-name", "Plant", *runner, *keys))
+        self.node = self.enter_context(Node("--auth", "--console-name", "Plant", *runner, *keys, *options))
         self.api = self.node.client
         self.receiver = self.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
         self.receiver.accepts, self.receiver.events = False, []

@@ -54,8 +54,10 @@ class DeskTests(BrowserTest):
             "objects/prices": "2027/north.txt", "object/prices%2F2027%2Fnorth.txt": MARKUP, "types": "customer",
             "types/customer": MARKUP, "syncs": "erp.customer", "syncs/customers": str(2**53 + 1),
             "subscriptions": "order.*", "subscriptions/erp": MARKUP, "services": "restaurant",
-            "services/restaurant": MARKUP,
+            "services/restaurant": MARKUP, "calendars/plant": MARKUP,
         }  # fmt: skip
+        if IS_THOROUGH:
+            pages |= {"calendars": "plant", "schedules/orders": MARKUP}
         page = self.visit("", width=width, color_scheme=theme)
         press(page, language)
         for path, text in pages.items():
@@ -68,6 +70,8 @@ class DeskTests(BrowserTest):
                 self.assertEqual(page.locator("img[src=x], .banner, .page > .problem").all_inner_texts(), [])
                 self.assertNotRegex(page.locator(".page").inner_text(), "s3cr3t|undefined|NaN|\\[object")
                 self.check_accessibility(page)
+                if IS_THOROUGH and theme == "light":
+                    self.check_keyboard(page)
 
     def test_all_pages(self):
         """In another theme, width and language than the other pages are always checked in."""
@@ -276,6 +280,7 @@ class DeskTests(BrowserTest):
         page = self.open(self.desk.node, user="rita")
         page.on("response", lambda reply: reply.status == 403 and refused.append(reply.url))
         details = ["bundles/nightly", "schedules/nightly", "objects/prices", "syncs/customers", "types/customer"]
+        details += ["calendars/plant", "services/restaurant"]
         for path in ["", *LISTS, *details, f"run/{self.desk.good}"]:
             self.go(page, path)
             offered = set(page.locator(".page button").all_inner_texts())
@@ -285,7 +290,7 @@ class DeskTests(BrowserTest):
     @thorough
     def test_empty_pages_say_how_to_begin(self):
         page = self.open(self.near, "runs")
-        for path in LISTS:
+        for path in [*LISTS, "plugins"]:
             self.go(page, path)
             expect(page.locator(".beginning code")).to_be_visible()
             self.check_accessibility(page)

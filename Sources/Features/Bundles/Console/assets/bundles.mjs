@@ -36,7 +36,7 @@ export async function untilDeployment(reader, kept, name, load) {
     const newest = { limit: 1, sort: { field: 'processDefinitionKey', order: 'DESC' } };
     const { items, page } = await reader.search(definitionsPath, { state: 'ACTIVE' }, newest);
     const mark = `${page.totalItems} ${items[0]?.processDefinitionKey}`;
-    if (kept[name]?.mark !== mark) kept[name] = { mark, value: await load() };
+    if (kept[name]?.mark !== mark) Object.assign(kept, { [name]: { mark, value: await load() } });
     return kept[name].value;
 }
 
@@ -67,23 +67,23 @@ export async function countFailedRuns(reader, kept) {
 export const idOf = ({ tenantId, processDefinitionId }) => `${tenantId} ${processDefinitionId}`;
 
 /**
- * The newest run of each bundle, by `idOf`. One search finds most; a bundle that runs rarely is asked for only once.
+ * The newest run of each bundle, by `idOf`. Each search leaves out the bundles that are found, so those that run rarely
+ * or never cost one pass through the history together, and are asked for only once.
  * @param {Map<string, object | undefined>} known what the last call gave
  */
 export async function lastRuns(reader, bundles, filter, known = new Map()) {
     const limit = 200;
-    const { items } = await searchRuns(reader, bundles, filter, { limit, sort: newestFirst });
-    const found = new Map(items.toReversed().map(run => [idOf(run), run]));
-    for (const bundle of bundles) {
-        const id = idOf(bundle);
-        if (found.has(id)) continue;
-        const isKnown = known.has(id) && known.get(id)?.endDate !== null;
-        if (items.length < limit || isKnown) {
-            found.set(id, items.length < limit ? undefined : known.get(id));
-        } else {
-            const own = { ...filter, tenantId: bundle.tenantId };
-            found.set(id, (await searchRuns(reader, [bundle], own, { limit: 1, sort: newestFirst })).items[0]);
+    const found = new Map();
+    let wanted = bundles;
+    for (let own = filter; wanted.length > 0; own = { ...filter, tenantId: wanted[0]?.tenantId }) {
+        const asked = wanted.filter(bundle => !own.tenantId || bundle.tenantId === own.tenantId);
+        const { items } = await searchRuns(reader, asked, own, { limit, sort: newestFirst });
+        for (const run of items) if (!found.has(idOf(run))) found.set(idOf(run), run);
+        for (const id of asked.map(idOf).filter(one => !found.has(one))) {
+            if (items.length < limit) found.set(id, undefined);
+            else if (known.has(id) && known.get(id)?.endDate !== null) found.set(id, known.get(id));
         }
+        wanted = wanted.filter(bundle => !found.has(idOf(bundle)));
     }
     return found;
 }

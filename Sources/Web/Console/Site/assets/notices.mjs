@@ -6,18 +6,21 @@ import { hasText, t } from './text.mjs';
 /** How the engine begins a refusal; whoever pressed a button knows what was asked. */
 const preamble = /^Command '\w+' rejected with code '\w+': /;
 
+/** The server's messages end without a full stop. */
+const sentence = text => (/[.?!]$/.test(text) ? text : `${text}.`);
+
 /** One sentence on what happened, one on what to do next. */
 export function problemText(error) {
     if (!(error instanceof Problem)) return t('problem.page', { detail: error.message });
     const key = `problem.${error.status}`;
     const advice = hasText(key) ? t(key) : t('problem.other', { status: error.status });
-    return [error.message.replace(preamble, ''), advice]
-        .filter(Boolean)
-        .join(error.message.includes('\n') ? '\n' : ' ');
+    const detail = error.message.replace(preamble, '');
+    if (detail.includes('\n')) return `${detail}\n${advice}`;
+    return detail ? `${sentence(detail)} ${advice}` : advice;
 }
 
 /** The same for what a page asks by itself: nothing can have been done, and it asks again. */
 export function loadingProblemText(error) {
     if (error.status !== 504) return problemText(error);
-    return error.message ? `${error.message} ${t('problem.502')}` : t('problem.0');
+    return error.message ? `${sentence(error.message)} ${t('problem.502')}` : t('problem.0');
 }

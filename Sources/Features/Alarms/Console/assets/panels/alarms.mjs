@@ -11,7 +11,7 @@ function view(_, { status, now }) {
     const items = status.data?.alarms.items.filter(alarm => alarm.state === 'raised') ?? [];
     const summary = alarm => h('span', { class: 'message' }, rowLink(alarm.summary, '#/alarms'));
     return {
-        figures: figure(t('alarms.figure'), { totalItems: items.length }, '#/alarms', true),
+        figures: figure(t('page.alarms'), { totalItems: items.length }, '#/alarms', true),
         urgent:
             items.length > 0 &&
             tableCard({

@@ -1,7 +1,6 @@
 // Texts of alarms: English, German.
 
 export const alarmTexts = {
-    'alarms.figure': ['alarms', 'Alarme'],
     'page.alarms': ['Alarms', 'Alarme'],
     'severity.critical': ['Critical', 'Kritisch'],
     'severity.warning': ['Warning', 'Warnung'],

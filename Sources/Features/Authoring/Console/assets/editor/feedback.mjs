@@ -32,7 +32,7 @@ export function findings(draft, show) {
                 null,
                 all.map(item),
                 warnings.map(text =>
-                    h('li', null, h('span', { class: 'sign is-held' }, t('editor.warning')), h('span', null, text)),
+                    h('li', null, h('span', { class: 'sign is-warning' }, t('editor.warning')), h('span', null, text)),
                 ),
             ),
     );

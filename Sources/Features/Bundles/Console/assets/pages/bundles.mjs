@@ -20,10 +20,10 @@ const runButton = (console, bundle, kind) =>
     button(t('runs.start'), () => askToRun(console, bundle), { kind });
 
 /** The way to the editor, for those who may use it. */
-export const editorLink = (console, text, key, query) =>
+export const editorLink = (console, text, key, query, kind = '') =>
     pageNames.includes('editor') &&
     isFor('editor', console) &&
-    h('a', { class: 'button', href: linkTo('editor', key, query) }, text);
+    h('a', { class: `button ${kind}`, href: linkTo('editor', key, query) }, text);
 
 const list = {
     hint: 'bundles.hint',
@@ -43,7 +43,7 @@ const list = {
         const last = await bundles.lastRuns(reader, items, {}, console.data?.last);
         return { items, page: found.page, length: found.items.length, last };
     },
-    actions: console => editorLink(console, t('bundles.new'), 'new-bundle'),
+    actions: console => editorLink(console, t('bundles.new'), 'new-bundle', {}, 'primary'),
     columns: console => [
         resources.nameColumn(console, 'bundles', nameOf),
         resources.textColumn(t('bundles.title'), bundle => bundle.name !== nameOf(bundle) && bundle.name),

@@ -8,11 +8,23 @@ import { choice, heading, link, table } from '../parts.mjs';
 import { beginning, linkToItem, tenantColumn } from '../resources.mjs';
 import { t } from '../text.mjs';
 
+const failedLimit = 200;
+
+/** Looking for an incident in every running instance is slow, and few runs have one. */
+async function quickly(reader, bundles, { hasIncident, ...filter }) {
+    if (hasIncident !== false) return { ...filter, hasIncident };
+    const { items } = await searchRuns(reader, bundles, { ...filter, hasIncident: true }, { limit: failedLimit });
+    if (items.length === failedLimit) return { ...filter, hasIncident };
+    const keys = items.map(run => run.processInstanceKey);
+    return keys.length > 0 ? { ...filter, processInstanceKey: { $notIn: keys } } : filter;
+}
+
 async function load(reader, { kept, route: { query } }) {
     const bundles = await allBundles(reader, kept);
     const chosen = query.bundle ? [{ processDefinitionId: query.bundle }] : bundles;
     const filter = { ...(Object.hasOwn(runFilters, query.state) && runFilters[query.state]), tenantId: query.tenant };
-    return { bundles, runs: await searchRuns(reader, chosen, filter, pageAt(query, 'processInstanceKey')) };
+    const page = pageAt(query, 'processInstanceKey');
+    return { bundles, runs: await searchRuns(reader, chosen, await quickly(reader, chosen, filter), page) };
 }
 
 function view(console) {

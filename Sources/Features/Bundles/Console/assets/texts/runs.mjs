@@ -36,7 +36,7 @@ export const runTexts = {
         'Noch ist nichts gelaufen. Starten Sie ein Bundle auf der Seite Bundles.',
     ],
     'runs.found': ['{number} {count|run|runs}', '{number} {count|Lauf|Läufe}'],
-    'runs.figure': ['failed runs', 'Läufe mit Fehler'],
+    'runs.figure': ['Failed runs', 'Läufe mit Fehler'],
     'runs.failed': ['Failed runs', 'Fehlgeschlagene Läufe'],
     'runs.run': ['Run', 'Lauf'],
     'runs.bundle': ['Bundle', 'Bundle'],

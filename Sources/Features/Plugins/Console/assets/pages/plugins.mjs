@@ -3,8 +3,8 @@
 import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { formButton } from '../forms.mjs';
-import { button, dialog, facts, heading, moment, nothing, word } from '../parts.mjs';
-import { pollTime } from '../resources.mjs';
+import { button, dialog, facts, heading, moment, word } from '../parts.mjs';
+import { beginning, pollTime } from '../resources.mjs';
 import { steersCluster } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
@@ -123,8 +123,12 @@ function installation(console) {
 }
 
 const view = console => [
-    heading({ title: t('page.plugins'), actions: steersCluster(console) && installation(console) }),
-    console.data.items.length === 0 && nothing(t('plugins.none')),
+    heading({
+        title: t('page.plugins'),
+        below: t('plugins.hint'),
+        actions: steersCluster(console) && installation(console),
+    }),
+    console.data.items.length === 0 && beginning(t('plugins.none'), 'thalweg plugins install shop'),
     console.data.items.map(plugin => pluginCard(console, plugin)),
 ];
 

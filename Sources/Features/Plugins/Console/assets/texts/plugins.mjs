@@ -12,8 +12,12 @@ export const pluginTexts = {
     'plugin.disabled': ['disabled', 'deaktiviert'],
     'plugin.rejected': ['rejected', 'abgelehnt'],
     'plugins.none': [
-        'No plug-ins are installed. Try "thalweg plugins install shop", or create one with "thalweg plugins new".',
-        'Es sind keine Plug-ins installiert. "thalweg plugins new" erstellt eines.',
+        'No plug-ins are installed. Install a zip file here, or one that comes with Thalweg:',
+        'Es sind keine Plug-ins installiert. Installieren Sie hier eine Zip-Datei, oder ein mitgeliefertes:',
+    ],
+    'plugins.hint': [
+        'Packages that add jobs, triggers, connection types and pages.',
+        'Pakete, die Jobs, Auslöser, Verbindungstypen und Seiten hinzufügen.',
     ],
     'plugins.install': ['Install a zip file', 'Zip-Datei installieren'],
     'plugins.installed': ['{name} is installed.', '{name} ist installiert.'],

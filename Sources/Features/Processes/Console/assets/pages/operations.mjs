@@ -4,6 +4,7 @@ import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
 import { button, dialog, heading, moment, stateSign, table, word } from '../parts.mjs';
+import { beginning } from '../resources.mjs';
 import { may } from '../rights.mjs';
 import { t } from '../text.mjs';
 
@@ -89,14 +90,15 @@ function view(console) {
         data: { operations, migrations, failures },
         now,
     } = console;
+    const head = heading({ title: t('page.operations'), below: t('operations.hint') });
+    if (operations.items.length === 0) return [head, beginning(t('operations.none'))];
     return [
-        heading({ title: t('page.operations'), below: t('operations.hint') }),
+        head,
         failures && failureTable(failures.items),
         table({
             title: t('page.operations'),
             items: operations.items,
             key: operation => operation.batchOperationKey,
-            empty: t('operations.none'),
             columns: [
                 { title: t('column.state'), kind: 'narrow', cell: operation => stateSign(operation.state) },
                 { title: t('column.what'), cell: operation => kind(operation, migrations) },

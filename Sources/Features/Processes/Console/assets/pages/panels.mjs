@@ -21,7 +21,7 @@ async function refresh(console, name, state) {
     } catch (error) {
         Object.assign(state, { error });
     }
-    state.isLoading = false;
+    Object.assign(state, { isLoading: false });
     console.draw();
     const [every, length] = [state.panel?.every, performance.now() - begin];
     if (state.error || !(every || state.isDue)) return;
@@ -29,7 +29,7 @@ async function refresh(console, name, state) {
         state.timer = undefined;
         if (console.local === local && !console.isLocked && !document.hidden) refresh(console, name, state);
     };
-    state.timer = setTimeout(again, Math.max((every ?? 0) - length, length * restAfterLoad));
+    Object.assign(state, { timer: setTimeout(again, Math.max((every ?? 0) - length, length * restAfterLoad)) });
 }
 
 export function loadPanels(console) {

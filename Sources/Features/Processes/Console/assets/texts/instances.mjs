@@ -169,7 +169,10 @@ export const instanceTexts = {
         'Das ist noch kein JSON-Objekt: { "Name": Wert }',
     ],
     'operations.hint': ['Operations on many instances at once', 'Was für viele Instanzen zugleich begonnen wurde'],
-    'operations.none': ['None was started in the last week.', 'In der letzten Woche wurde keiner begonnen.'],
+    'operations.none': [
+        'None was started in the last week. To start one, select instances in their list and choose an action.',
+        'In der letzten Woche wurde keiner begonnen. Markieren Sie dafür Instanzen, und wählen Sie eine Aktion.',
+    ],
     'operations.progress': ['Progress', 'Fortschritt'],
     'operations.failures': ['What failed', 'Was scheiterte'],
     'operations.cancel': ['Cancel batch operation', 'Stapel abbrechen'],

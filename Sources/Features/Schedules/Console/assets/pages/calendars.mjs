@@ -9,15 +9,21 @@ import { byPlace, pageAt, pager } from '../lists.mjs';
 import { columns, facts, moment, stateSign } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { mayOnInstances } from '../rights.mjs';
-import { t } from '../text.mjs';
+import { languageTag, t } from '../text.mjs';
 
 const firstDefinition = {
     workdays: ['MON', 'TUE', 'WED', 'THU', 'FRI'],
     holidays: [{ name: 'New Year', yearly: '01-01' }],
 };
 
+const week = [...firstDefinition.workdays, 'SAT', 'SUN'];
+
+/** 2024 began on a Monday. */
+const dayName = day =>
+    new Date(2024, 0, 1 + week.indexOf(day.toUpperCase())).toLocaleDateString(languageTag(), { weekday: 'short' });
+
 const pathOf = ({ name, tenantId }) => resources.ownPath(tenantId)`/calendars/${name}`;
-const workdaysOf = ({ definition }) => (definition.workdays ?? firstDefinition.workdays).join(', ');
+const workdaysOf = ({ definition }) => (definition.workdays ?? firstDefinition.workdays).map(dayName).join(', ');
 const holidaysOf = ({ definition }) => count(definition.holidays?.length ?? 0);
 
 /** A calendar can move the runs of any process. */

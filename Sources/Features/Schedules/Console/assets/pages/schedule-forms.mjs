@@ -11,6 +11,7 @@ import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { typedObject, variablesInput } from './variables.mjs';
+import { secretButton } from './webhook-secret.mjs';
 
 export const pathOf = ({ name, tenantId }, action = '') =>
     resources.ownPath(tenantId)`/schedules/${name}`.replace('?', `${action}?`);
@@ -105,6 +106,10 @@ const backfilling = (console, schedule) => ({
     then: ({ queued, alreadyRun }) => console.tell(t('schedules.backfilled', { count: queued, alreadyRun })),
 });
 
+async function saveSecret(schedule, secret) {
+    return command('PUT', pathOf(schedule), { ...(await exactDefinition(schedule)), webhook: { secret } });
+}
+
 /** Whether it fires at times, and not on events. */
 export const isTimed = ({ definition }) => definition.timeZone !== undefined;
 
@@ -117,6 +122,7 @@ export function actions(console, schedule) {
         mayChange(console, process) && [
             resources.deleteButton(console, name, t('schedules.delete-question'), remove),
             button(t('edit'), () => askLoaded(console, () => exactDefinition(schedule), editing(schedule))),
+            schedule.definition.webhook && secretButton(console, secret => saveSecret(schedule, secret)),
             isTimed(schedule) && formButton(console, backfilling(console, schedule)),
             formButton(console, (schedule.state === 'PAUSED' ? resuming : pausing)(schedule)),
         ],

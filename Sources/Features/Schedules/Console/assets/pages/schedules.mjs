@@ -133,6 +133,9 @@ function runs(console) {
     return [resources.tableCard(shown, filterBar(filter)), pager(route, data.runs)];
 }
 
+const webhookPath = ({ name, tenantId }) =>
+    `/thalweg/v1/webhooks/${name}${tenantId === '<default>' ? '' : `?tenantId=${tenantId}`}`;
+
 function view(console, schedule) {
     const { data, now } = console;
     const { definition, calendar, tenantId, processDefinitionId: process } = schedule;
@@ -140,6 +143,7 @@ function view(console, schedule) {
         [t('schedules.process'), link(process, linkTo('instances', undefined, { process, state: 'all' }))],
         [t('schedules.next'), schedule.nextRunDate && moment(schedule.nextRunDate, now)],
         [t('schedules.zone'), definition.timeZone],
+        [t('runcause.WEBHOOK'), definition.webhook && h('code', null, `POST ${webhookPath(schedule)}`)],
         [t('schedules.calendar'), calendar && link(calendar, resources.linkToItem('calendars', calendar, tenantId))],
         [t('column.running'), count(schedule.runningRuns)],
         [t('runstate.QUEUED'), count(schedule.queuedRuns)],

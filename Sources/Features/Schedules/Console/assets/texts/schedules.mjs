@@ -89,7 +89,7 @@ export const scheduleTexts = {
     'calendars.workdays': ['Working days', 'Arbeitstage'],
     'calendars.holidays': ['Holidays', 'Feiertage'],
     'calendars.unused': ['No schedule follows it.', 'Kein Zeitplan folgt ihm.'],
-    'schedules.figure': ['late or missed', 'verspätet oder verpasst'],
+    'schedules.figure': ['Late or missed', 'Verspätet oder verpasst'],
     'schedules.late': ['Late and missed runs', 'Verspätete und verpasste Läufe'],
     'schedules.day': ['Next 24 hours', 'Nächste 24 Stunden'],
     'schedules.day-more': [

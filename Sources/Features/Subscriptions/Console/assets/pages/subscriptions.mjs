@@ -5,11 +5,12 @@ import { h } from '../element.mjs';
 import { count, duration } from '../figures.mjs';
 import { filled, formButton } from '../forms.mjs';
 import { actionsColumn, codeColumn } from '../lists.mjs';
-import { button, card, dialog, facts, link, moment, word } from '../parts.mjs';
+import { button, card, facts, link, moment, word } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { isAdministrator } from '../rights.mjs';
 import { millisecondsOf, subscriptionColumns, subscriptionSign, subscriptionsOf } from '../subscriptions.mjs';
 import { t } from '../text.mjs';
+import { secretButton, secretDialog } from './webhook-secret.mjs';
 
 const shownLetters = 200;
 
@@ -18,13 +19,6 @@ const pathOf = ({ name, tenantId }, action = '') =>
 
 /** Whoever else sees a subscription may pause, resume, replay and delete it, but no more. */
 const owns = (console, { owner }) => isAdministrator(console) || owner === console.about.caller.username;
-
-const secretDialog = secret => console =>
-    dialog(console, {
-        title: t('subscriptions.secret'),
-        isPlain: true,
-        body: [h('p', null, t('subscriptions.secret-hint')), h('code', null, secret)],
-    });
 
 function subscriptionForm(console, old) {
     const optional = (name, label, hint) => ({ name, label, hint, value: old?.[name] ?? '', isOptional: true });
@@ -59,23 +53,12 @@ function subscriptionForm(console, old) {
     };
 }
 
-const newSecret = () => `whsec_${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))))}`;
-
-const secretForm = (console, subscription) => ({
-    title: t('subscriptions.replace-secret'),
-    text: t('subscriptions.replace-hint'),
-    fields: [{ name: 'given', label: t('subscriptions.secret'), type: 'password', isOptional: true }],
-    async send({ given }) {
-        // The request replaces all settings.
-        const { types, source, subject, filter, lagAlarm, webhook } = await new Reader().get(pathOf(subscription));
-        const secret = given.trim() || newSecret();
-        const settings = { types, source, subject, filter, lagAlarm, webhook: { ...webhook, secret } };
-        await command('PUT', pathOf(subscription), settings);
-        return !given.trim() && secret;
-    },
-    done: t('resource.saved'),
-    then: secret => secret && console.ask(secretDialog(secret)),
-});
+/** The request replaces all settings. */
+async function saveSecret(subscription, secret) {
+    const { types, source, subject, filter, lagAlarm, webhook } = await new Reader().get(pathOf(subscription));
+    const settings = { types, source, subject, filter, lagAlarm, webhook: { ...webhook, secret } };
+    return command('PUT', pathOf(subscription), settings);
+}
 
 const list = {
     hint: 'subscriptions.hint',
@@ -169,11 +152,12 @@ function actions(console, subscription) {
         return [link(t('runs.schedule'), schedule), seek];
     }
     const remove = () => command('DELETE', pathOf(subscription));
+    const save = secret => saveSecret(subscription, secret);
     return [
         resources.deleteButton(console, name, t('subscriptions.delete-question'), remove),
         owns(console, subscription) &&
             formButton(console, subscriptionForm(console, subscription), { label: t('edit') }),
-        owns(console, subscription) && subscription.webhook && formButton(console, secretForm(console, subscription)),
+        owns(console, subscription) && subscription.webhook && secretButton(console, save),
         seek,
         state === 'ACTIVE' && failure && act('subscriptions.retry', '/resumption', 'resource.resumed'),
         state === 'PAUSED'
@@ -181,6 +165,9 @@ function actions(console, subscription) {
             : act('resource.pause', '/pause', 'resource.paused'),
     ];
 }
+
+const pullCommand = ({ name, tenantId }) =>
+    `thalweg subscriptions pull ${name}${tenantId === '<default>' ? '' : ` --tenant ${tenantId}`}`;
 
 function view(console, subscription) {
     const { webhook, failure } = subscription;
@@ -204,6 +191,7 @@ function view(console, subscription) {
         body: [
             failure && card(t('subscriptions.failure'), h('p', { class: 'message' }, failure)),
             h('div', { class: 'card' }, settings),
+            subscription.delivery === 'PULL' && resources.beginning(t('subscriptions.pull'), pullCommand(subscription)),
             (webhook || subscription.deadLetters > 0) && deadLetters(console, subscription),
         ],
     };

@@ -39,14 +39,18 @@ export const subscriptionTexts = {
     'subscriptions.alarm': ['Alarm at a lag of', 'Alarm ab einem Rückstand von'],
     'subscriptions.from': ['Begin at', 'Beginn'],
     'subscriptions.secret': ['Secret of the webhook', 'Geheimnis des Webhooks'],
-    'subscriptions.replace-secret': ['Replace the secret', 'Geheimnis ersetzen'],
-    'subscriptions.replace-hint': [
-        'From now on, events are signed with the new secret. Enter one (whsec_…), or leave it empty to get one.',
-        'Ereignisse werden dann mit dem neuen Geheimnis signiert. Ohne Eingabe (whsec_…) wird eines erzeugt.',
+    'subscriptions.set-secret': ['Set a new secret', 'Neues Geheimnis setzen'],
+    'subscriptions.set-secret-hint': [
+        'The old secret stops working at once. Enter one (whsec_…), or leave the field empty to generate one.',
+        'Das alte Geheimnis gilt sofort nicht mehr. Geben Sie eines ein (whsec_…), sonst wird eines erzeugt.',
     ],
     'subscriptions.secret-hint': [
-        'The receiver verifies signatures with it. Copy it now: it is not shown again.',
-        'Damit prüft der Empfänger die Signaturen. Kopieren Sie es jetzt: Es wird nicht wieder gezeigt.',
+        'The other system needs it for the signatures. Copy it now: it is not shown again.',
+        'Das andere System braucht es für die Signaturen. Kopieren Sie es jetzt: Es wird nicht wieder gezeigt.',
+    ],
+    'subscriptions.pull': [
+        'Its events wait until a program fetches them, for example with:',
+        'Seine Ereignisse warten, bis ein Programm sie abholt, zum Beispiel mit:',
     ],
     'subscriptions.delivery': ['Delivery', 'Zustellung'],
     'subscriptions.owner': ['Owner', 'Besitzer'],

@@ -29,7 +29,7 @@ export const pageTexts = {
     'search.label': ['Search instances', 'Instanzen suchen'],
     'search.hint': ['A key, a business id, or variable = value', 'Schlüssel, Vorgang oder Variable = Wert'],
     'stale.as-of': ['As of {time}.', 'Stand {time}.'],
-    'stale.never': ['No answer yet.', 'Noch keine Antwort.'],
+    'stale.never': ['This page could not be loaded.', 'Diese Seite konnte nicht geladen werden.'],
     'stale.no-majority': [
         'The cluster has no majority: this is what this node last knew.',
         'Dem Cluster fehlt die Mehrheit: Das ist, was dieser Knoten zuletzt wusste.',
