@@ -144,7 +144,7 @@ test('a failure is told in the dialog that it belongs to, or else as a notice', 
     await console.act(fail, undefined, text => told.push(text));
 
     assert.equal(told.length, 1);
-    assert.match(console.question.problem, /^no /);
+    assert.match(console.question.problem, /^no\. /);
 });
 
 test('a page that cannot be drawn says so, and the frame stays', () => {
