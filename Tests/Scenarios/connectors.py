@@ -42,10 +42,14 @@ def properties(values):
 
 
 class Echo:
-    """Responds with the request as JSON. `?status=` sets the status, `?to=` redirects, and `/stall` never responds."""
+    """Responds with the request as JSON. `?status=` sets the status, `?to=` redirects, and `/stall` never responds.
+
+    `serve` gives a path a fixed response.
+    """
 
     def __init__(self, add_cleanup):
         self.requests = requests = []
+        self.fixed = fixed = {}
         ended = threading.Event()
 
         class Handler(BaseHTTPRequestHandler):
@@ -59,13 +63,16 @@ class Echo:
                     "path": path,
                     "query": dict(urllib.parse.parse_qsl(query)),
                     "headers": {name.lower(): value for name, value in self.headers.items()},
-                    "text": self.rfile.read(int(self.headers.get("Content-Length", 0))).decode(),
+                    "text": self.rfile.read(int(self.headers.get("Content-Length", 0))).decode(errors="surrogateescape"),
                 }
                 requests.append(request)
                 body = json.dumps({"access_token": "issued-token"} if path == "/token" else request).encode()
+                body, headers = fixed.get(path, (body, []))
                 self.send_response(int(request["query"].get("status", 302 if "to" in request["query"] else 200)))
                 self.send_header("Location", request["query"].get("to", "/"))
                 self.send_header("Content-Length", str(len(body)))
+                for header in headers:
+                    self.send_header(*header)
                 self.end_headers()
                 self.wfile.write(body)
 
@@ -80,6 +87,10 @@ class Echo:
             add_cleanup(step)
         self.host = f"127.0.0.1:{server.server_port}"
         self.url = f"http://{self.host}"
+
+    def serve(self, path, body, *headers):
+        self.fixed[path] = (body if isinstance(body, bytes) else json.dumps(body).encode(), headers)
+        return self.url + path
 
 
 class ConnectorCase(unittest.TestCase):

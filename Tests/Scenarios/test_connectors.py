@@ -8,6 +8,7 @@ import socket
 import subprocess
 import unittest
 import urllib.parse
+import urllib.request
 
 from connectors import GRAPHQL, MAIL, REST, SQL, ConnectorCase, Echo
 from databases import PASSWORD, USER, MariaDB, Postgres
@@ -120,7 +121,7 @@ class HTTPTests(ConnectorCase):
         for inputs, headers, words in [
             ({"method": "GET"}, None, "INVALID: The input 'url' is missing"),
             ({"url": "shop/orders"}, None, "not an address"),
-            (url | {"storeResponse": "=true"}, None, "NOT_SUPPORTED"),
+            (url | {"authentication.type": "digest"}, None, "NOT_SUPPORTED"),
             (url, {"resultExpression": "={a: "}, "'resultExpression' is not valid FEEL"),
             (url | {"headers": '={a: "{{secrets.UNSET}}"}'}, None, "'UNSET' does not exist"),
             ({"url": f"http://127.0.0.1:{deaf.getsockname()[1]}"}, None, "NETWORK"),
@@ -181,6 +182,39 @@ class HTTPTests(ConnectorCase):
         self.assert_not_stored(TOKEN, "pa ss", "pa%20ss")
         self.assertIn("***", self.failure(REST, inputs | BEARER | {"url": inputs["url"] + "?status=500"}))
         self.assert_not_stored(TOKEN, "pa ss", "pa%20ss")
+
+    def test_ordinary_data_is_not_masked(self):
+        for name, value in [("USER", "ada@example.com"), ("WORD", "postgres"), ("PIN", "4711"), ("API", self.shop.url)]:
+            self.set_secret(name, value)
+        data = {"owner": "ada@example.com", "postgres": "runs on postgres", "ids": [4711, 147110], "next": f"{self.shop.url}/2"}
+        echoes = {"password": "postgres", "X-Api-Key": 4711, "text": "token=4711&token=47110 Bearer postgres"}
+        self.shop.serve("/data", data | echoes)
+        inputs = {"url": "{{secrets.API}}/data", "headers": '={"X-Api-Key": "{{secrets.PIN}}"}', "authentication.type": "basic"}
+        inputs |= {"authentication.username": "{{secrets.USER}}", "authentication.password": "{{secrets.WORD}}"}
+        masked = {"password": "***", "X-Api-Key": "***", "text": "token=***&token=47110 Bearer ***"}
+        self.assertEqual(self.complete(REST, inputs)["result"]["body"], data | masked)
+        self.assertNotRegex(self.failure(REST, inputs | {"queryParameters": "={status: 500}"}), "postgres|ada@")
+
+    def test_documents(self):
+        content = random.Random(SEED).randbytes(3 << 20 if LONG else 1000)
+        cookies = [("Set-Cookie", "a=1"), ("Set-Cookie", "b=2")]
+        inputs = {"url": self.shop.serve("/file", content, ("Content-Type", "application/pdf"), *cookies)}
+        inputs |= {"storeResponse": "=true", "groupSetCookieHeaders": "=true"} | BEARER
+        result = self.complete(REST, inputs)["result"]
+        document = result["document"]
+        self.assertEqual((result["body"], result["headers"]["Set-Cookie"]), (None, ["a=1", "b=2"]))
+        self.assertEqual((document["metadata"]["contentType"], document["metadata"]["size"]), ("application/pdf", len(content)))
+        path = "/v2/documents/{documentId}?storeId={storeId}&contentHash={contentHash}".format(**document)
+        with urllib.request.urlopen(self.thalweg.api.url + path) as response:
+            self.assertEqual(response.read(), content)
+        upload = {"method": "POST", "url": self.shop.serve("/upload", {}), "body": '={scan: scan, note: "a"}'}
+        self.complete(REST, upload | {"headers": '={"Content-Type": "multipart/form-data"}'}, variables={"scan": document})
+        head = f'name="scan"; filename="{document["documentId"]}"\r\nContent-Type: application/pdf\r\n\r\n'
+        self.assertTrue(head.encode() + content in self.shop.requests[-1]["text"].encode(errors="surrogateescape"))
+        self.assertIn("contains a credential", self.failure(REST, inputs | {"url": self.shop.url}))
+        self.assert_not_stored(TOKEN)
+        self.assertIn("HTTP_404", self.failure(REST, inputs | {"queryParameters": "={status: 404}"}))
+        self.assertEqual(len(self.thalweg.api.search("/thalweg/v1/objects", collection="documents")), 1)
 
     def test_an_edited_input_gets_no_secret(self):
         self.set_secret("LATE", "late-value", processes=["another"])
@@ -299,6 +333,22 @@ class ServerTests(ConnectorCase):
             self.complete(MAIL, inputs(port, security, to=f'=["{port}@example.com"]'))
             self.assertEqual(len(self.smtp.mails(port)), 1)
         self.assertIn("NOT_SUPPORTED", self.failure(MAIL, {"protocol": "imap"}))
+
+        # The reference stands for its own content, not for the latest version.
+        path = "/thalweg/v1/objects/scans/a?fileName=Gr%C3%BC%C3%9Fe.json"
+        first, _ = (self.thalweg.api.call("PUT", path, {"version": number})["document"] for number in (1, 2))
+        attached = inputs("plain", "NONE", to="files@example.com", attachments="=[scans]")
+        self.complete(MAIL, attached, variables={"scans": [first]})
+        (part,) = self.smtp.message(*self.smtp.mails("files")).iter_attachments()
+        self.assertEqual((part.get_filename(), json.loads(part.get_content())), ("Grüße.json", {"version": 1}))
+        for wrong, words in [
+            ("object://scans/a", "not a document"),
+            (first | {"contentHash": None}, "whole reference"),
+            (first | {"contentHash": "0" * 64}, "NOT_FOUND"),
+            (first | {"storeId": "scans@north"}, "NOT_FOUND"),
+        ]:
+            self.assertIn(words, self.failure(MAIL, attached, variables={"scans": wrong}))
+        self.assertEqual(len(self.smtp.mails("files")), 1)
 
 
 class StandaloneRunnerTests(ConnectorCase):

@@ -41,6 +41,7 @@ class CheckTests(unittest.TestCase):
           <callActivity id="call"><extensionElements><zeebe:calledElement processId="absent"/>
             <zeebe:executionListeners><zeebe:executionListener eventType="end" type="audit"/></zeebe:executionListeners>
           </extensionElements></callActivity>"""
+        token = {"inbound.auth.type": "JWT", "inbound.auth.jwt.jwkUrl": "{{secrets.KEYS}}"}
         files = {
             "rest.bpmn": (task_model("a", REST, {"url": "{{secrets.URL}}"}), "runs", ["runs", "setup"]),
             "faulty.bpmn": (task_model("b", REST, {}, {"errorExpression": "=if"}), "unsupported", ["unsupported"]),
@@ -51,6 +52,13 @@ class CheckTests(unittest.TestCase):
             "calls.bpmn": (model("g", calls), "worker", ["worker", "setup"]),
             "hook.bpmn": (inbound("io.camunda:webhook:1"), "runs", ["runs"]),
             "jwt.bpmn": (inbound("io.camunda:webhook:1", **{"inbound.auth.type": "JWT"}), "unsupported", ["unsupported"]),
+            "roles.bpmn": (inbound("io.camunda:webhook:1", **token), "runs", ["runs", "setup"]),
+            "more.bpmn": (inbound("io.camunda:webhook:1", **token, **{"inbound.auth.jwt.more": "a"}), "unsupported", ["unsupported"]),
+            "upload.bpmn": (inbound("io.camunda:webhook:1", resultExpression="={a: documents}"), "unsupported", ["unsupported"]),
+            "stored.bpmn": (task_model("h", REST, {"url": "=url", "storeResponse": "=true"}), "runs", ["runs"]),
+            "unmapped.bpmn": (task_model("i", REST, {"method": "GET"}), "unsupported", ["unsupported"]),
+            "backoff.bpmn": (task_model("j", REST, {"url": "=url"}, {"retryBackoff": "soon"}), "unsupported", ["unsupported"]),
+            "windows.form": ('{"id": "größe", "components": []}', "unsupported", ["unsupported"]),
             "kafka.bpmn": (inbound("io.camunda:connector-kafka-inbound:1"), "worker", ["worker"]),
             "broken.bpmn": ("<definitions", "unsupported", ["unsupported"]),
             "broken.dmn": ("", "unsupported", ["unsupported"]),
@@ -58,7 +66,7 @@ class CheckTests(unittest.TestCase):
         }
         for name, (text, _, _) in (files | dict.fromkeys(["target/a.bpmn", ".git/a.bpmn", "a.txt"], ("", 0, 0))).items():
             (self.folder / name).parent.mkdir(exist_ok=True)
-            (self.folder / name).write_text(text, encoding="utf-16" if name == "hook.bpmn" else "utf-8")
+            (self.folder / name).write_text(text, encoding={"hook.bpmn": "utf-16", "windows.form": "cp1252"}.get(name, "utf-8"))
         (self.folder / "loop").symlink_to(".")
         result = self.check(".", "--json")
         self.assertEqual(result.returncode, 1, result.stderr)

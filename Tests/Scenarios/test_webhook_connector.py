@@ -5,10 +5,12 @@ import hmac
 import http.client
 import json
 import random
+import subprocess
+import time
 import unittest
 
-from connectors import ConnectorCase, model, properties
-from harness import LONG, SEED, start_thalweg, wait_for
+from connectors import ConnectorCase, Echo, model, properties
+from harness import LONG, SEED, start_thalweg, temporary_folder, wait_for
 
 KEY = "key-of-the-sender"
 
@@ -18,6 +20,28 @@ def webhook(context, settings):
     usual = {"inbound.type": "io.camunda:webhook:1", "inbound.context": context, "inbound.method": "any"}
     usual |= {"inbound.shouldValidateHmac": "disabled", "inbound.auth.type": "NONE", "activationCondition": ""}
     return properties(usual | {"resultVariable": "call"} | settings)
+
+
+def encoded(data):
+    return base64.urlsafe_b64encode(data if isinstance(data, bytes) else json.dumps(data).encode()).decode().rstrip("=")
+
+
+class Issuer:
+    """Signs tokens with a new Ed25519 key."""
+
+    def __init__(self, add_cleanup):
+        self.folder = temporary_folder(add_cleanup)
+        self.openssl("genpkey -algorithm ed25519 -out key")
+        public = self.openssl("pkey -in key -pubout -outform DER")[-32:]
+        self.keys = {"keys": [{"kty": "OKP", "crv": "Ed25519", "kid": "one", "x": encoded(public)}]}
+
+    def openssl(self, arguments):
+        return subprocess.run(["openssl", *arguments.split()], cwd=self.folder, capture_output=True, check=True).stdout
+
+    def token(self, claims):
+        signed = f"{encoded({'alg': 'EdDSA', 'kid': 'one'})}.{encoded(claims)}"
+        (self.folder / "signed").write_text(signed)
+        return f"{signed}.{encoded(self.openssl('pkeyutl -sign -rawin -inkey key -in signed'))}"
 
 
 class WebhookTests(ConnectorCase):
@@ -58,6 +82,7 @@ class WebhookTests(ConnectorCase):
         refused = [self.call("plain"), self.call("plain", method="PUT"), self.call("plain", b"{"), self.call("absent")]
         self.assertEqual(refused + [self.call("plain?tenantId=north")], [422, 405, 400, 404, 404])
         self.assertEqual(len(self.instances("plain")), 2)
+        self.assertEqual((self.call("plain", method="PUT"), self.response.headers["Allow"]), (405, "POST"))
 
     def test_messages(self):
         key = {"correlationKeyExpression": "=request.body.id", "messageTtl": "PT1H"}
@@ -109,6 +134,64 @@ class WebhookTests(ConnectorCase):
         self.deploy("keyed", {"inbound.auth.type": "JWT"})
         self.assertEqual(self.call("keyed"), 501)
         self.assertEqual(len(self.instances("keyed")), 2)
+
+    def test_masking_leaves_the_payload_alone(self):
+        for name, value in [("USER", "ada@example.com"), ("WORD", "order"), ("KEY", KEY)]:
+            self.set_secret(name, value)
+        body = {"by": "ada@example.com", "order": "a new order", "kinds": ["order"]}
+        basic = {"inbound.auth.type": "BASIC", "inbound.auth.username": "{{secrets.USER}}"}
+        self.deploy("masked", basic | {"inbound.auth.password": "{{secrets.KEY}}"})
+        login = base64.b64encode(f"ada@example.com:{KEY}".encode()).decode()
+        headers = {"Authorization": f"Basic {login}", "X-Forwarded-Login": login}
+        request = self.started("masked", json.dumps(body | {"repeated": KEY}), headers=headers)["call"]["request"]
+        self.assertEqual(request["body"], body | {"repeated": "***"})
+        self.assert_not_stored(KEY, login)
+        keyed = {"inbound.auth.type": "APIKEY", "inbound.auth.apiKey": "{{secrets.WORD}}"}
+        for field, stored in [("request.body.proof", "Key ***"), ("request.headers.authorization", "Key order")]:
+            self.deploy("masked", keyed | {"inbound.auth.apiKeyLocator": f'=split({field}, " ")[2]'})
+            variables = self.started("masked", json.dumps(body | {"proof": "Key order"}), headers={"Authorization": "Key order"})
+            self.assertEqual(variables["call"]["request"]["body"], body | {"proof": stored})
+
+    def test_tokens(self):
+        issuer, stranger, server = Issuer(self.addCleanup), Issuer(self.addCleanup), Echo(self.addCleanup)
+
+        def deploy(**settings):
+            self.deploy("token", {"inbound.auth.type": "JWT"} | {f"inbound.auth.jwt.{key}": text for key, text in settings.items()})
+
+        def status(token):
+            return self.call("token", headers={"Authorization": f"Bearer {token}"})
+
+        self.set_secret("KEYS", server.serve("/keys", issuer.keys))
+        roles = {"permissionsExpression": '=if boss = true then ["a", "b"] else roles', "requiredPermissions": '=["a", "b"]'}
+        deploy(jwkUrl="{{secrets.KEYS}}", issuer="shop", audience="hooks", **roles)
+        good = {"iss": "shop", "aud": ["hooks"], "exp": time.time() + 3600, "roles": ["b", "c", "a"]}
+        token = issuer.token(good)
+        self.started("token", headers={"Authorization": f"Bearer {token}", "X-Forwarded-Access-Token": token})
+        self.assert_not_stored(token)
+        for change, expected in [
+            ({"roles": [], "boss": True}, 200),
+            ({"roles": ["a"]}, 403),
+            ({"roles": None}, 403),
+            ({"exp": 1}, 401),
+            ({"exp": "never"}, 401),
+            ({"nbf": good["exp"]}, 401),
+            ({"iss": "other"}, 401),
+            ({"aud": "other"}, 401),
+        ]:
+            self.assertEqual(status(issuer.token(good | change)), expected, change)
+        unsigned = f"{encoded({'alg': 'none'})}.{encoded(good)}."
+        self.assertEqual([status(stranger.token(good)), status(unsigned), status("a.b"), self.call("token")], [401] * 4)
+        self.assertEqual(len(self.instances("token")), 2)
+        deploy(jwkUrl=f"{server.url}/keys")
+        self.assertEqual(status(issuer.token({})), 200)
+        deploy(jwkUrl=server.serve("/none", {"keys": []}))
+        self.assertEqual(status(token), 503)
+        # An address is never read as a path.
+        (issuer.folder / "keys").write_text(json.dumps(issuer.keys))
+        self.set_secret("KEYS", str(issuer.folder / "keys"))
+        for address, expected in [(str(issuer.folder / "keys"), 501), ("{{secrets.KEYS}}", 503)]:
+            deploy(jwkUrl=address)
+            self.assertEqual(status(token), expected)
 
     def test_responses(self):
         reply = """={statusCode: 201, body: "<b>" + correlation.tenantId,

@@ -149,7 +149,10 @@ struct RESTRequest: ConnectorRequest {
             do {
                 bytes = try await job.text(of: response, from: url, limit: JobLimits.resultBytes)
             } catch let failure as JobFailure where failure.code == "TOO_LARGE" {
-                throw JobFailure.tooLarge("The response has more than 2 MiB. Set 'storeResponse' to get a document")
+                // An error keeps its status, without the body.
+                guard response.status.code >= 400 else {
+                    throw JobFailure.tooLarge("The response has more than 2 MiB. Set 'storeResponse' to get a document")
+                }
             }
         }
         var headers = JSONObject()
