@@ -235,6 +235,8 @@ class Bindings(TypesCase):
         for collection, type, value in [("guests", "guest", CHILD), ("parties", "party", [GOOD, CHILD])]:
             self.api.call("PUT", f"/thalweg/v1/collections/{collection}", {"type": type})
             self.api.call("PUT", f"/thalweg/v1/objects/{collection}/a", value)
+        for name, type in [("arrivals", "gu*"), ("leavers", "guest.left")]:
+            self.api.call("PUT", f"/thalweg/v1/subscriptions/{name}", {"types": [type]})
         young, ended = self.start("visit", person=CHILD), self.start("visit", person=CHILD)
         self.api.call("POST", f"/v2/process-instances/{ended}/cancellation")
         self.start("visit", person=GOOD)
@@ -245,6 +247,7 @@ class Bindings(TypesCase):
         self.assertEqual((result.returncode, report["compatible"], report["currentVersion"]), (1, False, 1))
         self.assertEqual([(each["pointer"], each["rule"]) for each in report["changes"]], [("/age", "minimum")])
         users = "type party, process visit, form visit, process old-visit, transform guests, collection guests, collection parties"
+        users += ", subscription arrivals"
         self.assertCountEqual([f"{each['kind']} {each['id']}" for each in report["users"]], users.split(", "))
         misfits = [
             (m.get("processInstanceKey") or m["collection"], m["errors"][0]["pointer"]) for m in report["misfits"]

@@ -5,6 +5,7 @@ import json
 import re
 import subprocess
 import threading
+import time
 import unittest
 import urllib.request
 import xml.etree.ElementTree as ET
@@ -12,6 +13,7 @@ import xml.sax.saxutils
 
 from harness import LONG, PROJECT, PYTHON, start_thalweg, wait_for
 from insight import Clock, first, flows, process, set_up_root, start, user, wait, wait_until_ended
+from lakes import flush, instant, table_status
 
 XES = "{http://www.xes-standard.org/}"
 NAME = 'Prüfen & <"freigeben">'
@@ -190,6 +192,24 @@ class ExportTests(unittest.TestCase):
         self.assertEqual(self.rows(stranger), [])
         for api, query in [(other, "processDefinitionId=order"), (stranger, "tenantId=%3Cdefault%3E")]:
             self.assertEqual(api.send("GET", f"/thalweg/v1/lake/event-log?{query}")[0], 403)
+
+    @unittest.skipUnless(LONG, "waits for its turns")
+    def test_a_reader_causes_few_commits_and_misses_no_row(self):
+        thalweg = start_thalweg(self.addCleanup, runner=False, options=["--auth", "--multi-tenancy", "--lake", "lake"])
+        api = set_up_root(thalweg)
+        api.deploy(instant("instant"))
+        reader = user(api, "reader", "%3Cdefault%3E", "instant", "READ_PROCESS_INSTANCE")
+        flush(api)
+        before, begin, count = table_status(api, "instances")["version"], time.monotonic(), 0
+
+        while time.monotonic() < begin + 6:
+            start(api, "instant")
+            count += 1
+            self.assertEqual(sum(row["table"] == "instances" for row in self.rows(reader)), count)
+
+        # Six flushes in a row and one in five seconds, of which each export needs two; and the commits by the clock.
+        commits = table_status(api, "instances")["version"] - before
+        self.assertLessEqual(commits, 4 + (time.monotonic() - begin) / 5)
 
 
 class GuideTests(unittest.TestCase):

@@ -77,6 +77,25 @@ class Faults(unittest.TestCase):
         wait_for("the rows", lambda: self.sql("SELECT count(*) FROM instances")[0][0] >= len(self.keys))
         self.check()
 
+    @long_test
+    def test_a_leader_without_the_option_says_so_and_logs_nothing(self):
+        thalweg = start_thalweg(self.addCleanup, nodes=3, runner=False)
+
+        def leader():
+            groups = thalweg.api.call("GET", "/thalweg/v1/cluster/status")["groups"]
+            return next(group.get("leader") for group in groups if group["group"] == 0)
+
+        leading = wait_for("a leader", leader)
+        follower = leading % 3 + 1
+        thalweg.kill_node(follower)
+        thalweg.options += OPTIONS
+        thalweg.restart_node(follower)
+
+        api, reason = thalweg.apis[follower], f"Node {leading} leads the cluster but has no --lake"
+        wait_for("the reason", lambda: reason in api.send("GET", LAKE)[1].get("detail", ""))
+        wait_for("the alarm", lambda: has_alarm(api))
+        self.assertNotIn("refused a request", thalweg.log(leading))
+
     def test_a_commit_that_reached_only_the_journal_is_finished(self):
         self.boot(options=["--lake", "lake", "--lake-every", "1h"])
         flush(self.thalweg.api)

@@ -5,6 +5,7 @@ import hashlib
 import json
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import Api, start_thalweg, temporary_folder, wait_for
 from plugin_support import PLUGINS, Plugins, lab, package, write, zipped
@@ -52,6 +53,35 @@ class Parts(unittest.TestCase):
         self.assertRegex(self.thalweg.cli("plugins").stdout, r"escape\.zip .*rejected .*'\.\./outside'")
         (self.folder / "escape.zip").unlink()
         wait_for("the entry to go", lambda: not self.plugins.find("escape.zip"))
+
+    def test_only_its_own_token_changes_a_runners_report(self):
+        digest = self.plugins.install(package("idle"))["digest"]
+
+        def report(token, *words):
+            states = [{"digest": digest, "state": word, "sandboxed": True} for word in words]
+            self.api.call("POST", f"{PLUGINS}/poll", {"runner": "a", "states": states} | token)
+            return sorted(runner["state"] for runner in self.plugins.find("idle")[0]["runners"])
+
+        own, other = {"token": "own"}, {"token": "other"}
+        self.assertEqual(report(own, "starting"), ["starting"])
+        self.assertEqual(report({}), ["starting"])
+        self.assertEqual(report(other, "failed"), ["failed", "starting"])
+        self.assertEqual(report(other), ["starting"])
+        self.assertEqual(report(own, "running"), ["running"])
+        self.assertEqual(report(own), [])
+
+    def test_a_poll_waits_until_the_plugins_change(self):
+        def poll(**body):
+            return self.api.call("POST", f"{PLUGINS}/poll", {"runner": "a", **body})
+
+        known = poll()
+        self.assertEqual(poll(after="stale"), known)
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(poll, after=known["revision"])
+            # It needs more than the runner allows, so no process is started.
+            self.plugins.enable(package("late", needs={"hosts": ["late.invalid"]}))
+            self.addCleanup(self.api.call, "DELETE", f"{PLUGINS}/late")
+            self.assertIn("late", [item["id"] for item in waiting.result()["items"]])
 
     def test_steps_are_checked_at_deployment(self):
         for step, expected in {
