@@ -183,16 +183,14 @@ class HTTPTests(ConnectorCase):
         self.assertIn("***", self.failure(REST, inputs | BEARER | {"url": inputs["url"] + "?status=500"}))
         self.assert_not_stored(TOKEN, "pa ss", "pa%20ss")
 
-    def test_ordinary_data_is_not_masked(self):
-        for name, value in [("USER", "ada@example.com"), ("WORD", "postgres"), ("PIN", "4711"), ("API", self.shop.url)]:
+    def test_results_keep_names_and_lose_even_weak_credentials(self):
+        for name, value in [("USER", "ada@example.com"), ("WORD", "postgres"), ("PIN", "654711"), ("API", self.shop.url)]:
             self.set_secret(name, value)
-        data = {"owner": "ada@example.com", "postgres": "runs on postgres", "ids": [4711, 147110], "next": f"{self.shop.url}/2"}
-        echoes = {"password": "postgres", "X-Api-Key": 4711, "text": "token=4711&token=47110 Bearer postgres"}
-        self.shop.serve("/data", data | echoes)
+        names = {"owner": "ada@example.com", "next": f"{self.shop.url}/2"}
+        self.shop.serve("/data", names | {"echo": "you sent postgres", "number": 654711})
         inputs = {"url": "{{secrets.API}}/data", "headers": '={"X-Api-Key": "{{secrets.PIN}}"}', "authentication.type": "basic"}
         inputs |= {"authentication.username": "{{secrets.USER}}", "authentication.password": "{{secrets.WORD}}"}
-        masked = {"password": "***", "X-Api-Key": "***", "text": "token=***&token=47110 Bearer ***"}
-        self.assertEqual(self.complete(REST, inputs)["result"]["body"], data | masked)
+        self.assertEqual(self.complete(REST, inputs)["result"]["body"], names | {"echo": "you sent ***", "number": "***"})
         self.assertNotRegex(self.failure(REST, inputs | {"queryParameters": "={status: 500}"}), "postgres|ada@")
 
     def test_documents(self):

@@ -120,15 +120,15 @@ final class HeldWatch: WatchChannel {
     func markHealthy() { self.state.withLock { $0.healthySince = $0.healthySince ?? Attempt.now } }
 
     /// The paths of objects stay as they are: with stars in them, the run could not read its own content.
-    private func masked(_ value: JSONValue, named name: String = "") -> JSONValue {
+    private func masked(_ value: JSONValue) -> JSONValue {
         switch value {
         case .string(let text) where ObjectPath.isObject(text): return value
-        case .array(let items): return .array(items.map { self.masked($0, named: name) })
+        case .array(let items): return .array(items.map(self.masked))
         case .object(let object):
             var result = JSONObject()
-            for member in object.members { result.set(member.key, self.masked(member.value, named: member.key)) }
+            for member in object.members { result.set(member.key, self.masked(member.value)) }
             return .object(result)
-        default: return self.attempt.secrets.masked(value, named: name)
+        default: return self.attempt.secrets.masked(value)
         }
     }
 

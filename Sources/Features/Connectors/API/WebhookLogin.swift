@@ -28,7 +28,6 @@ struct WebhookLogin {
     /// - Returns: the scope without credentials.
     /// - Throws: `Declined` for a caller who may not.
     func admit(_ scope: JSONObject, whole: () throws -> JSONObject) async throws -> JSONObject {
-        var scope = JSONValue.object(scope)
         if webhook.checksSignature, try await !isSigned() { throw Declined.caller }
         switch webhook.login {
         case "BASIC":
@@ -38,13 +37,13 @@ struct WebhookLogin {
             else { throw Declined.caller }
             attempt.hide(encoded)
         case "APIKEY":
-            let (key, whole) = (try await credential("auth.apiKey"), JSONValue.object(try whole()))
-            guard let given = try locate(in: whole), SecretHash.areEqual(given, key) else { throw Declined.caller }
-            if key != webhook["auth.apiKey"] { scope = hiding(key, in: scope, whole: whole) }
+            let key = try await credential("auth.apiKey")
+            let given = try expressions.value(of: "auth.apiKeyLocator", in: whole())?.scalarText
+            guard let given, SecretHash.areEqual(given, key) else { throw Declined.caller }
         case "JWT": try await checkToken()
         default: break
         }
-        return attempt.secrets.masked(scope).objectValue ?? JSONObject()
+        return attempt.secrets.masked(.object(scope)).objectValue ?? JSONObject()
     }
 
     private func credential(_ name: String) async throws -> String { try await text(name) { attempt.hide($0) } }
@@ -72,48 +71,6 @@ struct WebhookLogin {
 
     private static func unavailable(_ text: String) -> Problem {
         Problem(status: 503, title: "UNAVAILABLE", detail: text)
-    }
-
-    // MARK: API keys
-
-    private func locate(in scope: JSONValue) throws -> String? {
-        try expressions.value(of: "auth.apiKeyLocator", in: scope.objectValue ?? JSONObject())?.scalarText
-    }
-
-    /// Hides the key in the field that the locator reads, since other fields may have the same word by chance. To find
-    /// that field, each gets a mark of its own in place of the key, and the locator is evaluated again.
-    private func hiding(_ key: String, in scope: JSONValue, whole: JSONValue) -> JSONValue {
-        let mark = String(UInt64.random(in: 0...UInt64.max))
-        var count = 0
-        let found = try? locate(in: Self.replacing(key, in: whole, count: &count) { mark + String($0) })
-        // Then it came in `authorization`.
-        if found == key { return scope }
-        let place = found.flatMap { $0.hasPrefix(mark) ? Int($0.dropFirst(mark.count)) : nil }
-        count = 0
-        return Self.replacing(key, in: scope, count: &count) { place == nil || place == $0 ? "***" : nil }
-    }
-
-    /// - Parameter replacement: gets the number of each field that has the key, except `authorization`.
-    private static func replacing(
-        _ key: String,
-        in value: JSONValue,
-        count: inout Int,
-        with replacement: (Int) -> String?
-    )
-        -> JSONValue
-    {
-        if let items = value.arrayValue {
-            return .array(items.map { replacing(key, in: $0, count: &count, with: replacement) })
-        }
-        if var object = value.objectValue {
-            for member in object.members where member.key != "authorization" {
-                object.set(member.key, replacing(key, in: member.value, count: &count, with: replacement))
-            }
-            return .object(object)
-        }
-        guard let text = value.scalarText, text.firstRange(of: key) != nil else { return value }
-        count += 1
-        return replacement(count).map { .string(text.replacing(key, with: $0)) } ?? value
     }
 
     // MARK: Tokens
