@@ -19,7 +19,7 @@ OPEN = "async hash => { const begin = Date.now(); location.hash = hash; return a
 # Each with a text that only its data can have put there.
 PAGES = {
     "": "Failed runs", "instances?state=all": " found", "runs": "quick", "runs?state=failed": "broken",
-    "runs?state=running": "0 runs",
+    "runs?state=running": "0 runs", "processes": "broken",
     "runs?bundle=rare": "Completed", "bundles": "bundle-0", "bundles/quick": "Completed", "jobs": ", for up to",
     "incidents": "broken", "schedules": "schedule-0", "objects/files": "file-0", "objects/files?name=file-5": "file-5",
     "types": "type-0", "services": "service-0", "subscriptions": "subscription-0", "syncs": "copy",

@@ -177,12 +177,12 @@ class OperationTests(BrowserTest):
         deploy(node, files)
         page = self.open(node)
         shown = page.locator("tbody .row-link")
-        for path in ["bundles", "types", "services", "subscriptions"]:
+        for path in ["bundles", "types", "services", "subscriptions", "processes"]:
             with self.subTest(page=path):
                 self.go(page, path)
                 expect(shown).to_have_text(names[:50])
                 page.locator(".pager a").last.click()
                 expect(shown).to_have_text(names[50:])
-                page.get_by_label("Name").fill("n12")
+                page.locator(".filters input").fill("n12")
                 page.keyboard.press("Enter")
                 expect(shown).to_have_text(names[20:30])

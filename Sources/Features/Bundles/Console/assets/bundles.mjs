@@ -24,6 +24,9 @@ export const runFilters = {
     canceled: { state: 'TERMINATED' },
 };
 
+/** For pages that show only bundles and runs: they load when the stream tells of a change. */
+export const onNews = { pace: 500, quiet: 5_000, news: () => [['kind', 'instance,incident,process']] };
+
 export const isBundle = definition => /\.bundle\.ya?ml$/.test(definition.resourceName);
 
 /** The filter for the latest version of each bundle. */

@@ -120,4 +120,9 @@ function view(console, bundle) {
     };
 }
 
-export default resources.resourcePage('bundles', list, { load, view });
+export default {
+    ...resources.resourcePage('bundles', list, { load, view }),
+    ...bundles.onNews,
+    // No events tell of a bundle's schedules.
+    news: ({ route }) => (route.key ? undefined : bundles.onNews.news()),
+};

@@ -1,6 +1,6 @@
 // The runs of all bundles, the newest first.
 
-import { allBundles, runColumns, runFilters, searchRuns } from '../bundles.mjs';
+import { allBundles, onNews, runColumns, runFilters, searchRuns } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { counted } from '../figures.mjs';
 import { filterBar, pageAt, pager, setFilter } from '../lists.mjs';
@@ -63,11 +63,4 @@ function view(console) {
     ];
 }
 
-export default {
-    title: () => t('page.runs'),
-    load,
-    view,
-    pace: 500,
-    quiet: 5_000,
-    news: () => [['kind', 'instance,incident,process']],
-};
+export default { title: () => t('page.runs'), load, view, ...onNews };

@@ -2,7 +2,7 @@
 // the sync's step as a bundle of its own and runs that, as `thalweg sync` does.
 
 import { command } from '../api.mjs';
-import { linkToRun, runCell } from '../bundles.mjs';
+import { linkToRun, onNews, runCell } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
 import { askLoaded, formButton } from '../forms.mjs';
@@ -181,4 +181,4 @@ function view(console, sync) {
     };
 }
 
-export default resources.resourcePage('syncs', list, { load, view });
+export default { ...resources.resourcePage('syncs', list, { load, view }), ...onNews };

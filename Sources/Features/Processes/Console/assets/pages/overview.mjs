@@ -14,7 +14,9 @@ import { backlog, loadBacklog } from './jobs.mjs';
 import { loadPanels, panelViews } from './panels.mjs';
 import { running } from './selection.mjs';
 
+const path = '/v2/process-instances/search';
 const shownRows = 6;
+const sampleSize = 100;
 
 /** The charts cover what has happened since the page was opened, up to three minutes. */
 const keptSamples = 90;
@@ -32,19 +34,33 @@ async function pulseOf(reader, before, counting) {
     return { sample, history: [...before.history, moved].slice(-keptSamples) };
 }
 
+const sampleOfRunning = (reader, order) =>
+    reader.search(path, { state: running }, { limit: sampleSize, sort: { field: 'processInstanceKey', order } });
+
+/** Counting for every process would take long. The busiest are looked for among the oldest and newest instances. */
+async function loadBusiest(reader, sample) {
+    const { items, page } = await sample;
+    const isWhole = page.totalItems <= items.length;
+    const newest = isWhole ? [] : (await sampleOfRunning(reader, 'DESC')).items;
+    const counted = async ([id, { length }]) => [
+        id,
+        isWhole ? { totalItems: length } : await reader.count(path, { state: running, processDefinitionId: id }),
+    ];
+    const groups = [...Map.groupBy([...items, ...newest], instance => instance.processDefinitionId)];
+    const largest = groups.sort((a, b) => b[1].length - a[1].length).slice(0, shownRows);
+    const names = new Map(groups.map(([id, own]) => [id, own.at(-1).processDefinitionName]));
+    return { counts: await Promise.all(largest.map(counted)), names };
+}
+
 function load(reader, console) {
-    const path = '/v2/process-instances/search';
     const newest = { limit: 200, sort: { field: 'creationTime', order: 'DESC' } };
     const incidents = reader.search('/v2/incidents/search', { state: 'ACTIVE' }, newest);
-    const byID = { limit: 200, sort: { field: 'processDefinitionId' } };
-    const definitions = reader.search('/v2/process-definitions/search', { isLatestVersion: true }, byID);
-    const ids = definitions.then(({ items }) => items.map(definition => definition.processDefinitionId));
+    const oldest = sampleOfRunning(reader, 'ASC');
     return allOf({
         incidents,
-        definitions,
-        instances: reader.count(path, { state: running }),
+        instances: oldest.then(({ page }) => page),
         affected: reader.count(path, { state: running, hasIncident: true }),
-        load: reader.tally(path, { state: running }, 'processDefinitionId', ids),
+        load: loadBusiest(reader, oldest),
         tasks: reader.count('/v2/user-tasks/search', { state: 'CREATED' }),
         timers: reader.search('/thalweg/v1/timers/search', {}, { limit: shownRows, sort: { field: 'dueAt' } }),
         waiting: loadBacklog(reader),
@@ -54,11 +70,9 @@ function load(reader, console) {
     });
 }
 
-function busiest({ definitions, load }) {
-    const names = new Map(definitions.items.map(item => [item.processDefinitionId, item.name]));
-    const rows = [...load]
-        .sort((a, b) => b[1].totalItems - a[1].totalItems)
-        .slice(0, shownRows)
+function busiest({ load: { counts, names } }) {
+    const rows = counts
+        .toSorted((a, b) => b[1].totalItems - a[1].totalItems)
         .map(([id, page]) => ({
             name: names.get(id) ?? id,
             value: page.totalItems,

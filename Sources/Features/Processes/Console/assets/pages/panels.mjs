@@ -11,8 +11,8 @@ import { t } from '../text.mjs';
 const restAfterLoad = 3;
 
 async function refresh(console, name, state) {
-    state.isDue = state.isLoading;
-    if (state.isLoading || state.timer) return;
+    state.isDue = state.isLoading || state.timer !== undefined;
+    if (state.isDue) return;
     const [{ local }, begin] = [console, performance.now()];
     state.isLoading = true;
     try {
@@ -24,10 +24,11 @@ async function refresh(console, name, state) {
     Object.assign(state, { isLoading: false });
     console.draw();
     const [every, length] = [state.panel?.every, performance.now() - begin];
-    if (state.error || !(every || state.isDue)) return;
+    if (state.error) return;
     const again = () => {
         state.timer = undefined;
-        if (console.local === local && !console.isLocked && !document.hidden) refresh(console, name, state);
+        const isShown = console.local === local && !console.isLocked && !document.hidden;
+        if (isShown && (every || state.isDue)) refresh(console, name, state);
     };
     Object.assign(state, { timer: setTimeout(again, Math.max((every ?? 0) - length, length * restAfterLoad)) });
 }

@@ -3,27 +3,25 @@
 import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { total } from '../figures.mjs';
+import { byPlace, containing, filterBar, pageAt, pager, textFilter } from '../lists.mjs';
 import { field, heading, table } from '../parts.mjs';
 import { may, usualTenant } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { running } from './selection.mjs';
 
-async function load(reader) {
-    const { items } = await reader.search(
+async function load(reader, { route: { query } }) {
+    const { items, page } = await reader.search(
         '/v2/process-definitions/search',
-        { isLatestVersion: true },
-        {
-            limit: 500,
-            sort: { field: 'processDefinitionId' },
-        },
+        { isLatestVersion: true, processDefinitionId: query.id && containing(query.id) },
+        { ...pageAt(query), sort: { field: 'processDefinitionId' } },
     );
     const ids = items.map(item => item.processDefinitionId);
     const [instances, incidents] = await Promise.all([
         reader.tally('/v2/process-instances/search', { state: running }, 'processDefinitionId', ids),
         reader.tally('/v2/incidents/search', { state: 'ACTIVE' }, 'processDefinitionId', ids),
     ]);
-    return { items, instances, incidents };
+    return { items, page, instances, incidents };
 }
 
 const tenantOf = console => console.local.tenant ?? usualTenant(console);
@@ -83,6 +81,7 @@ function deployment(console) {
 
 function view(console) {
     const { items, instances, incidents } = console.data;
+    const isFiltered = Object.keys(console.route.query).length > 0;
     const mayDeploy = may(console, 'RESOURCE CREATE');
     const number = (counts, id, query, kind) =>
         counts.get(id)
@@ -99,11 +98,12 @@ function view(console) {
         }),
         mayDeploy && deployment(console),
         console.local.findings && h('p', { class: 'problem', role: 'alert' }, console.local.findings),
+        (isFiltered || items.length > 0) && filterBar(textFilter(console, 'id', t('column.id'))),
         table({
             title: t('page.processes'),
             items,
             key: item => item.processDefinitionKey,
-            empty: t('processes.none'),
+            empty: t(isFiltered ? 'resource.no-match' : 'processes.none'),
             columns: [
                 {
                     title: t('column.name'),
@@ -132,6 +132,7 @@ function view(console) {
                 },
             ],
         }),
+        pager(console.route, console.data, byPlace),
     ];
 }
 
@@ -140,5 +141,6 @@ export default {
     load,
     view,
     every: 2_000,
+    pace: 600,
     news: () => [['kind', 'process,instance,incident']],
 };
