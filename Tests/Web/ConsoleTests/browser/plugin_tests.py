@@ -66,7 +66,8 @@ class PluginTests(BrowserTest):
     def test_without_a_login_the_console_keeps_a_page_to_its_operations(self):
         _, page, _ = self.open_page()
         self.assertEqual(page.frames[1].evaluate(REQUEST, ["GET", "/v2/topology"]), 403)
-        page.frames[1].evaluate("thalweg.open('#/plugins')")
+        # This removes the frame, so the evaluation has to return first.
+        page.frames[1].evaluate("void setTimeout(() => thalweg.open('#/plugins'))")
         for action in ["Disable", "Remove"]:
             press(page, action)
             press(page.locator("dialog"), action)
