@@ -135,11 +135,7 @@ package final class ClusterTransport: Sendable {
             }
         }
         let (queued, unreachable) = (frames, dropped)
-        self.loop.write(
-            bytes: queued.reduce(0) { $0 + $1.frame.byteCount },
-            if: { core in unreachable.isEmpty && queued.allSatisfy { core.isIdle(.consensus, to: $0.node) } },
-            { $0.send(queued, dropped: unreachable) }
-        )
+        self.loop.post { $0.send(queued, dropped: unreachable) }
     }
 
     // MARK: Requests
@@ -191,10 +187,7 @@ package final class ClusterTransport: Sendable {
             return finish(.failure(error))
         }
         let milliseconds = timeout.wholeMilliseconds
-        let isPlain = { (core: TransportCore) in
-            !ticket.isCancelled.isSet && core.canAsk(node, frameBytes: frame.byteCount)
-        }
-        let isPosted = self.loop.write(bytes: payload.count, if: isPlain) { core in
+        let isPosted = self.loop.post { core in
             guard !ticket.isCancelled.isSet else { return finish(.failure(TransportError(.notSent, "Nobody waits"))) }
             core.ask(frame, id: ticket.id, of: node, timeoutMilliseconds: milliseconds, finish: finish)
         }
@@ -292,9 +285,6 @@ package final class ClusterTransport: Sendable {
 
     /// Closes everything as the crash of the process would, for tests.
     func debugAbort() { self.loop.post { $0.abort() } }
-
-    /// Whether a caller has written anything itself, for tests.
-    var debugHasStandIn: Bool { self.loop.debugHasStandIn }
 }
 
 /// Whether something was cancelled, for a job that may run before or after it.

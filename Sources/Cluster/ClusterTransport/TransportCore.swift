@@ -367,11 +367,6 @@ final class TransportCore {
         for node in unreachable.sorted() { self.handler.unreachable(node) }
     }
 
-    /// Whether a frame to a peer would leave at once.
-    func isIdle(_ stream: StreamKind, to node: NodeID) -> Bool { self.peers[node]?[stream].usable?.isIdle ?? false }
-
-    var hasTouched: Bool { !self.touched.isEmpty }
-
     /// Has the connection send what waits at the end of the turn.
     func touch(_ connection: Connection) {
         guard !connection.isTouched else { return }

@@ -38,23 +38,7 @@ import Testing
         await second.transport.stop()
     }
 
-    @Test func `a message to an idle connection is written by its sender`() async throws {
-        let authority = try TestAuthority.shared.get()
-        let (first, second) = (try TestNode(1, authority), try TestNode(2, authority))
-        await TestNode.connect(first, second)
-
-        // Now and then the loop's thread is awake, and does it.
-        for count in 1...1_000 where !first.transport.debugHasStandIn {
-            first.transport.send([first.message(to: 2)])
-            await second.recorder.waitForMessages(count)
-        }
-
-        #expect(first.transport.debugHasStandIn)
-        await first.transport.stop()
-        await second.transport.stop()
-    }
-
-    @Test func `messages keep their order, whether their senders write them or the loop does`() async throws {
+    @Test func `messages of concurrent senders keep their order`() async throws {
         let authority = try TestAuthority.shared.get()
         let (first, second) = (try TestNode(1, authority), try TestNode(2, authority))
         await TestNode.connect(first, second)
@@ -64,7 +48,6 @@ import Testing
             for term in terms {
                 senders.addTask {
                     for index in 1...count {
-                        // Large ones always go by the loop.
                         let payload = [UInt8](repeating: 7, count: index % 20 == 0 ? 40_000 : 10)
                         let entry = LogEntry(term: Term(term), index: LogIndex(index + 1), payload: payload)
                         let previous = EntryID(term: Term(term), index: LogIndex(index))

@@ -4,9 +4,6 @@ extension Connection {
     /// How much is encrypted at once: enough to be fast, little enough to let other connections have their turn.
     private static let chunkBytes = 256 << 10
 
-    /// Whether what is queued now would leave at once.
-    var isIdle: Bool { self.isReady && !self.isWriting && self.outbox.isEmpty }
-
     /// Encrypts and sends what waits, as far as the socket takes it. The rest follows by itself.
     func flush() {
         self.isTouched = false

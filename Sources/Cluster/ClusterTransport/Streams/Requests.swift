@@ -86,16 +86,6 @@ extension TransportCore {
         self.touch(connection)
     }
 
-    /// Whether a payload is surely not refused for its size by an idle connection.
-    private func fits(_ bytes: Int) -> Bool {
-        bytes + OutgoingFrame.requestOverhead <= min(self.limits.frameBytes, self.limits.queuedBytes)
-    }
-
-    /// Whether a request would leave at once.
-    func canAsk(_ node: NodeID, frameBytes: Int) -> Bool {
-        (try? self.connection(toAsk: node, frameBytes: frameBytes).get())?.isIdle ?? false
-    }
-
     /// The caller does not wait any more.
     func cancelRequest(_ id: UInt64, because text: String) {
         guard let request = self.removeRequest(id) else { return }
@@ -189,8 +179,7 @@ extension TransportCore {
         let loop = self.loop
         let serial = connection.serial
         let request = IncomingRequest(peer: node, payload: payload) { payload in
-            let bytes = payload?.count ?? 0
-            loop.write(bytes: bytes, if: { $0.fits(bytes) && $0.connections[serial]?.isIdle == true }) { core in
+            loop.post { core in
                 guard let connection = core.connections[serial], connection.incomingRequests[id] != nil else { return }
                 core.answer(id, payload, on: connection)
                 core.touch(connection)
