@@ -51,14 +51,7 @@ extension ConnectionHandler {
 
     private func write(_ response: Response, isLast: Bool, _ context: ChannelHandlerContext) {
         let connection = isLast ? "close" : self.isOldVersion ? "keep-alive" : nil
-        let date = self.date.text
-        if !isLast, let encoder,
-            let bytes = response.serialized(date: date, connection: connection, withBody: self.wantsBody)
-        {
-            self.phase = .idle
-            return encoder.writeAndFlush(NIOAny(bytes), promise: nil)
-        }
-        let head = response.head(date: date, connection: connection)
+        let head = response.head(date: self.date.text, connection: connection)
         context.write(Self.wrapOutboundOut(.head(head)), promise: nil)
         if let body = response.spooled, self.wantsBody {
             return self.send(OutgoingBody(body, on: context.eventLoop), isLast: isLast)

@@ -39,8 +39,6 @@ final class ConnectionHandler: ChannelDuplexHandler {
     let ended: EventLoopPromise<Void>
 
     var context: ChannelHandlerContext?
-    /// The place of HTTP/1.1's encoder: what is written there goes out as it is. Nil for a stream of HTTP/2.
-    private(set) var encoder: ChannelHandlerContext?
     var phase = Phase.idle {
         didSet { if (oldValue == .working) != (phase == .working) { client.seat.set(isWorking: phase == .working) } }
     }
@@ -91,9 +89,6 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        if !self.isStream {
-            self.encoder = try? context.pipeline.syncOperations.context(handlerType: HTTPResponseEncoder.self)
-        }
         self.idleness.start(
             on: context.eventLoop,
             isBusy: { self.phase == .working },
@@ -104,7 +99,6 @@ final class ConnectionHandler: ChannelDuplexHandler {
     func handlerRemoved(context: ChannelHandlerContext) {
         self.close()
         self.context = nil
-        self.encoder = nil
     }
 
     func channelInactive(context: ChannelHandlerContext) {
