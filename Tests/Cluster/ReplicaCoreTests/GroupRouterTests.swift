@@ -41,7 +41,7 @@ import Testing
         var router = GroupRouter(groups: [1, 2, 3])
         var pending: [GroupID] = []
         var counts = [0, 0, 0]
-        for _ in 0..<6_000 {
+        for _ in 0..<48_000 {
             if pending.count == open { router.end(in: pending.removeFirst()) }
             let route = router.route(create, key: nil, hasLeader: { _ in true }, isLedHere: { $0 == 2 })
             guard case .spread(let group) = route else { continue }
@@ -52,11 +52,11 @@ import Testing
     }
 
     @Test func `a busy node prefers the groups that it leads, until they are busier than the others`() {
-        #expect(shares(open: 1) == [2_000, 2_000, 2_000], "who waits for each answer gains nothing")
+        #expect(shares(open: 1) == [16_000, 16_000, 16_000], "who waits for each answer gains nothing")
         let few = shares(open: 3)
-        #expect(few[1] >= 5_000 && few[0] + few[2] >= 256, "\(few)")
+        #expect(few[1] >= 40_000 && few[0] + few[2] >= 2_048, "\(few)")
         let many = shares(open: 300)
-        #expect(many.allSatisfy { $0 >= 1_500 }, "\(many)")
+        #expect(many.allSatisfy { $0 >= 12_000 }, "\(many)")
     }
 
     @Test func `the choice among a thousand groups looks at few, and reaches all`() {

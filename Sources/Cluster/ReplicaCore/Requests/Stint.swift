@@ -5,7 +5,8 @@ struct Stint: Sendable {
     static let compared = 16
     /// A group with so many open requests has enough for its next batch.
     private static let margin = 32
-    private static let length = 256
+    /// Each change of group leaves jobs and history in one more group, which makes all batches smaller for a while.
+    private static let length = 2_048
     /// One stint in so many is without preference: a node sees only the load that comes from itself.
     private static let impartialOneIn = 8
     /// After so many requests that each came alone there is nothing to be shared.

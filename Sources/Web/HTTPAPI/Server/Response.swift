@@ -42,7 +42,9 @@ package struct Response: Sendable {
         if let contentType { headers.add(name: "Content-Type", value: contentType) }
         for (name, value) in self.fields { headers.add(name: name, value: value) }
         if let contentType {
-            if !self.hasField("X-Content-Type-Options") { headers.add(name: "X-Content-Type-Options", value: "nosniff") }
+            if !self.hasField("X-Content-Type-Options") {
+                headers.add(name: "X-Content-Type-Options", value: "nosniff")
+            }
             if !self.hasField("Cache-Control") { headers.add(name: "Cache-Control", value: "no-store") }
             // A deployed file may have a script in it, which a browser would run with the session of who opens it.
             if !contentType.hasSuffix("json"), !self.hasField("Content-Security-Policy") {
