@@ -3,7 +3,7 @@
 import json
 import pathlib
 
-from browser import MARKUP, BrowserTest, press, thorough
+from browser import IS_THOROUGH, MARKUP, BrowserTest, press, thorough
 from playwright.sync_api import expect
 from servers import Node, eventually, thalweg
 
@@ -34,7 +34,10 @@ class PluginTests(BrowserTest):
         press(page.locator("dialog"), "Enable")
         link = page.get_by_role("link", name="Hello from acme")
         expect(link).to_be_visible()
-        self.check_accessibility(page)
+        for theme, width in [("dark", 360), ("dark", 1440), ("light", 360)] * IS_THOROUGH + [("light", 1440)]:
+            page.emulate_media(color_scheme=theme)
+            page.set_viewport_size({"width": width, "height": 900})
+            self.check_accessibility(page)
         self.picture(page, "plugins")
         with page.expect_request("**/v2/jobs/search") as search:
             link.click()
