@@ -50,7 +50,7 @@ final class InstanceLoad {
         var tasks = 0
         var duration = LatencyHistogram()
 
-        /// The work done, in instances. Typical ones are under way for long, so they count by their tasks.
+        /// The work done, in instances. Typical ones run for a long time, so they count by their tasks.
         var instances: Double {
             self.tasks > 0 ? Double(self.tasks) / Double(TypicalProcess.tasks) : Double(self.completed)
         }
