@@ -3,10 +3,18 @@ import COpenSSL
 extension Digest {
     /// HMAC with SHA-256.
     package static func signature(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
-        var signature = [UInt8](repeating: 0, count: 32)
-        let isDone = HMAC(EVP_sha256(), key, Int32(key.count), bytes, bytes.count, &signature, nil) != nil
-        precondition(isDone, "Expected OpenSSL to have HMAC with SHA-256")
+        guard let signature = signature(of: bytes, key: key, by: "sha256") else {
+            preconditionFailure("Expected OpenSSL to have HMAC with SHA-256")
+        }
         return signature
+    }
+
+    /// HMAC with any algorithm; nil if this machine's OpenSSL does not have it.
+    package static func signature(of bytes: [UInt8], key: [UInt8], by algorithm: String) -> [UInt8]? {
+        guard let digest = EVP_get_digestbyname(algorithm) else { return nil }
+        var (signature, count) = ([UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE)), UInt32(0))
+        guard HMAC(digest, key, Int32(key.count), bytes, bytes.count, &signature, &count) != nil else { return nil }
+        return Array(signature.prefix(Int(count)))
     }
 
     /// The hash of what does not fit into memory.

@@ -92,9 +92,10 @@ package final class SMTPSession {
             for text in [user, password] where answer.code == 334 { answer = try command(text.base64) }
         case .password(let user, let password) where offered.contains("CRAM-MD5"):
             answer = try command("AUTH CRAM-MD5")
-            if answer.code == 334, let challenge = Data(base64Encoded: answer.text) {
-                let signature = Digest.hexadecimal(md5Signature(of: Array(challenge), key: password))
-                answer = try command("\(user) \(signature)".base64)
+            if answer.code == 334, let challenge = Data(base64Encoded: answer.text),
+                let signature = Digest.signature(of: Array(challenge), key: Array(password.utf8), by: "md5")
+            {
+                answer = try command("\(user) \(Digest.hexadecimal(signature))".base64)
             }
         default:
             let text = "\(server) does not offer the login \(login.sasl.mechanism), only "

@@ -80,10 +80,3 @@ extension MailServer {
         return !all.isEmpty
     }
 }
-
-/// HMAC with MD5, for the login CRAM-MD5.
-func md5Signature(of bytes: [UInt8], key: String) -> [UInt8] {
-    var signature = [UInt8](repeating: 0, count: 16)
-    HMAC(EVP_md5(), key, Int32(key.utf8.count), bytes, bytes.count, &signature, nil)
-    return signature
-}

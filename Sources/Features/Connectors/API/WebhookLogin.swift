@@ -113,19 +113,10 @@ struct WebhookLogin {
         let algorithm = InboundWebhook.algorithms[webhook["hmacAlgorithm"] ?? ""] ?? ""
         let key = Array(try await credential("hmacSecret").utf8)
         guard let header = call.request.header(webhook["hmacHeader"] ?? ""),
-            let signature = Self.signature(of: call.request.body, key: key, by: algorithm)
+            let signature = Digest.signature(of: call.request.body, key: key, by: algorithm)
         else { return false }
         let given = String(header.trimmingPrefix(algorithm + "="))
         return SecretHash.areEqual(given.lowercased(), Digest.hexadecimal(signature))
             || Digest.areEqual(Base64.decode(given) ?? [], signature)
-    }
-
-    /// HMAC (RFC 2104).
-    private static func signature(of bytes: [UInt8], key: [UInt8], by algorithm: String) -> [UInt8]? {
-        func hash(_ bytes: [UInt8]) -> [UInt8]? { Digest.ofStream(by: algorithm) { $0(bytes[...]) } }
-        let block = algorithm == "sha512" ? 128 : 64
-        guard var key = key.count > block ? hash(key) : key else { return nil }
-        key += [UInt8](repeating: 0, count: block - key.count)
-        return hash(key.map { $0 ^ 0x36 } + bytes).flatMap { inner in hash(key.map { $0 ^ 0x5C } + inner) }
     }
 }
