@@ -953,8 +953,9 @@ let targets: [Target] = [
     .program(
         "Tools/thalweg-bench",
         uses: [
-            "BPMNModel", "BPMNParsing", "DMN", "FEEL", "Identifiers", "JSON", "ProcessEngine", "ProcessKit", "RaftCore",
-            "RaftLog", "Randomness", "Records", "StateMachine", "StateStore", "TestCatalogue", argumentParser,
+            "BPMNModel", "BPMNParsing", "COpenSSL", "DMN", "FEEL", "Identifiers", "JSON", "ProcessEngine", "ProcessKit",
+            "RaftCore", "RaftLog", "Randomness", "Records", "StateMachine", "StateStore", "TestCatalogue",
+            argumentParser,
         ]
     ),
     .program("Tools/thalweg-simulate", uses: ["NodeSimulation", "Simulation", argumentParser]),

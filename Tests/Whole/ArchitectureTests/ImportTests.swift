@@ -105,7 +105,7 @@ import Testing
                 case "COpenSSL":
                     let users = [
                         "Authentication", "ClusterCertificates", "ClusterTransport", "Hashing", "MailTransport",
-                        "ObjectsFeature", "PluginHost",
+                        "ObjectsFeature", "PluginHost", "thalweg-bench",
                     ]
                     #expect(users.contains(file.target), "\(file.path)")
                 default: break
