@@ -59,7 +59,7 @@ struct SpeedCommand: ParsableCommand {
     @Option(help: "Rounds in which what is compared takes turns; three times as many in 'latency' and 'reads'.")
     var turns = 3
 
-    @Option(help: "Instances that wait in 'waiting'. Ten million take a quarter of an hour and up to 8 GB of disk.")
+    @Option(help: "Instances that wait in 'waiting'. Ten million take about half an hour and up to 8 GB of disk.")
     var waiting = 10_000_000
 
     func validate() throws {
