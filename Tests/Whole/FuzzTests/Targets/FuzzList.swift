@@ -33,7 +33,10 @@ package enum FuzzList {
         for (number, seed) in target.seeds().enumerated() {
             try Data(seed).write(to: URL(filePath: folder).appending(path: "seed-\(number)"))
         }
-        let words = target.dictionary.map { "\"\($0)\"\n" }.joined()
-        try Data(words.utf8).write(to: URL(filePath: dictionary))
+        // libFuzzer reads one quoted word a line. The words bring their own escapes for quotes and backslashes.
+        let words = target.dictionary.map { word in
+            word.unicodeScalars.map { $0 < " " ? String(format: "\\x%02x", $0.value) : String($0) }.joined()
+        }
+        try Data(words.map { "\"\($0)\"\n" }.joined().utf8).write(to: URL(filePath: dictionary))
     }
 }
