@@ -202,6 +202,7 @@ struct GroupStarter {
     private static func tune(_ raft: inout RaftConfiguration) {
         raft.asynchronousStorageWrites = true
         raft.electionTicks = GroupTiming.electionTicks
+        raft.splitVoteTicks = GroupTiming.splitVoteTicks
         raft.heartbeatTicks = GroupTiming.heartbeatTicks
         raft.randomSeed = UInt64.random(in: 0 ... .max)
         raft.maxApplyingBytes = ReplicaLimits().appliedBytesPerStep

@@ -39,6 +39,9 @@ package struct RaftConfiguration: Sendable {
     package var electionTicks: Int = 10
     /// Ticks between a leader's heartbeats. At least 1.
     package var heartbeatTicks: Int = 1
+    /// Ticks after which the better of two candidates in one term campaigns again. While a voter is silent, neither
+    /// learns that it has lost, so with nil both wait for another election timeout.
+    package var splitVoteTicks: Int?
     /// The source of all randomness. A host gives a fresh number at every start, a test a fixed one.
     package var randomSeed: UInt64 = 0
     package var electionPriority: ElectionPriority = .rank(0)

@@ -97,7 +97,18 @@ extension RaftNode {
             self.electionElapsed = 0
             self.vote = candidate
         }
+        if self.role == .candidate, request.phase == .vote, term == self.term {
+            self.shortenSplitVote(with: candidate, lastEntry: request.lastEntry)
+        }
         self.learnCommit(request.committed)
+    }
+
+    /// Both candidates make the same comparison, so only one retries early, and it is the one whose log can win.
+    private mutating func shortenSplitVote(with rival: NodeID, lastEntry: EntryID) {
+        guard let ticks = self.configuration.splitVoteTicks else { return }
+        let isBetter = lastEntry == self.log.lastEntry() ? self.id < rival : !self.isUpToDate(lastEntry)
+        guard isBetter else { return }
+        self.electionElapsed = max(self.electionElapsed, self.randomizedElectionTimeout - ticks)
     }
 
     /// What this node tells others to be committed.

@@ -7,6 +7,7 @@
 enum GroupTiming {
     static let heartbeatTicks = 2
     static let electionTicks = 12
+    static let splitVoteTicks = 3
     /// How long the news that something is committed waits for the next entries to go along with: longer than a client
     /// that sends one command after the other takes for the next one, and far shorter than a heartbeat.
     static let commitNoticeMilliseconds: Int64 = 5
