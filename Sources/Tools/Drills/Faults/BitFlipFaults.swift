@@ -4,6 +4,8 @@ import ProcessKit
 extension FaultInjector {
     /// How long a node may take to notice, and then to be repaired, in seconds.
     private static let noticeLimit = 60.0
+    /// Half the pace of the background scan, which leaves it time to sum up the rows.
+    private static let scannedBytesPerSecond = Double(1 << 20)
 
     /// Bits flip at random places of one kind of file while the node runs. Proven when the node says so and is sound
     /// again; or when two scans of all its files have found nothing, because what was changed has been written anew or
@@ -37,7 +39,9 @@ extension FaultInjector {
 
     /// What a node says, or does, of itself.
     private func awaitFinding(_ node: Int, _ file: FlippedFile, _ before: FlipMetrics) -> FlipTally.Finding {
-        let found: FlipTally.Finding? = waitFor(seconds: Self.noticeLimit, every: 0.02) {
+        // Only two complete scans show that damage is harmless, and the files grow throughout the drill.
+        let scanSeconds = Double(Files.allocatedBytes(in: self.cluster.member(node).data)) / Self.scannedBytesPerSecond
+        let found: FlipTally.Finding? = waitFor(seconds: Self.noticeLimit + 2 * scanSeconds, every: 0.02) {
             if self.isAborted.value { return FlipTally.Finding.none }
             if self.cluster.process(node)?.isRunning != true { return .ended }
             guard let now = self.flipMetrics(of: node) else { return nil }
