@@ -341,6 +341,26 @@ class Deadlocks(RegionTest):
 
 
 class Operations(RegionTest):
+    def test_results_and_events_take_effect_in_the_order_of_their_arrival(self):
+        """E30, E31."""
+        roots, branches = "", []
+        for name in ["job1", "job2", "message1", "message2"]:
+            step = task(name)
+            if name.startswith("message"):
+                roots += tag("message", extensions(tag("z:subscription", correlationKey='="k"')), id=name, name=name)
+                step = node("intermediateCatchEvent", tag("messageEventDefinition", messageRef=name))
+            branches.append([step, script("order", f'append(order, "{name}")')])
+        run = start(parallel(*branches), roots=roots, order=[])
+
+        order = ["message2", "job2", "message1", "job1"]
+        for name in order:
+            if name.startswith("job"):
+                run.complete(name)
+            else:
+                thalweg.api.call("POST", "/v2/messages/publication", {"name": name, "correlationKey": "k"})
+
+        self.assertEqual((run.state(), run.variables()), ("COMPLETED", {"order": order}))
+
     def test_locks_and_waits_are_shown(self):
         """E7."""
         run = start(parallel(booking(isolation="serializable", read="y", write="x"), [task("p", ""), task("menu", "x")]))
