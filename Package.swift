@@ -2,8 +2,11 @@
 import Glibc
 import PackageDescription
 
-/// The test targets that `scripts/test --target` names; nil builds all.
+/// The test targets that `scripts/test --target` names.
 let chosenTests = Context.environment["THALWEG_TEST_TARGETS"]?.split(separator: " ").map(String.init)
+
+/// The benchmark program takes long to compile, so its tests are built only when they are named.
+func isBuilt(test name: String) -> Bool { chosenTests?.contains(name) ?? (name != "ThalwegBenchTests") }
 
 /// How hard the compiler works on a target. Optimising is most of the build time, so it is spent where it pays.
 enum Optimization {
@@ -178,7 +181,7 @@ let targets: [Target] = [
     .tests("Base/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
     .tests("Base/ProcessKitTests", uses: ["JSON", "ProcessKit"]),
     .tests("Base/RandomnessTests", uses: ["Randomness"]),
-    .tests("Base/SQLiteTests", uses: ["CSQLite", "SQLite"]),
+    .tests("Base/SQLiteTests", uses: ["CSQLite", "SQLite", "Tiers"]),
 
     // MARK: Cluster
 
@@ -239,7 +242,7 @@ let targets: [Target] = [
         "Cluster/RaftLogTests",
         uses: [
             "Checksum", "Identifiers", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "SimulatedDisk",
-            "StateStore", "TestCatalogue",
+            "StateStore", "TestCatalogue", "Tiers",
         ]
     ),
     .tests(
@@ -247,7 +250,7 @@ let targets: [Target] = [
         uses: [
             "BPMNModel", "BPMNParsing", "ClusterState", "Compression", "Identifiers", "Outcomes", "PlainState",
             "ProcessEngine", "RaftCore", "Randomness", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore",
-            "TestCatalogue",
+            "TestCatalogue", "Tiers",
         ],
         exclude: ["Traces"]
     ),
@@ -992,9 +995,9 @@ let targets: [Target] = [
         ]
     ),
     .library("TestKits/Tiers"),
-    .tests("TestKits/NodeSimulationTests", uses: ["NodeSimulation", "Simulation"]),
+    .tests("TestKits/NodeSimulationTests", uses: ["NodeSimulation", "Simulation", "Tiers"]),
     .tests("TestKits/SimulatedDiskTests", uses: ["SimulatedDisk", "SQLite", "StorageFiles"]),
-    .tests("TestKits/SimulationTests", uses: ["Identifiers", "RaftCore", "Simulation"]),
+    .tests("TestKits/SimulationTests", uses: ["Identifiers", "RaftCore", "Simulation", "Tiers"]),
 
     // MARK: The whole product
 
@@ -1048,7 +1051,7 @@ let package = Package(
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
     ],
-    targets: systemLibraries + targets.filter { $0.type != .test || chosenTests?.contains($0.name) != false }
+    targets: systemLibraries + targets.filter { $0.type != .test || isBuilt(test: $0.name) }
 )
 
 // Only for scripts/fuzz, which says where libFuzzer's runtime is: the decoders that the tests feed too, instrumented,

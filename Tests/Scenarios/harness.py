@@ -20,7 +20,9 @@ from servers import TIMEOUT_SECONDS, Api, Installation, binary_under_test, wait_
 # Where scripts/setup unpacks the servers that tests start, and the Python that has its `python_packages`.
 TOOLS = PROJECT / ".build/tools/root"
 PYTHON = PROJECT / ".build/tools/python/bin/python"
-LONG = "THALWEG_LONG" in os.environ
+LONG = os.environ.get("THALWEG_LONG") == "1"
+# Marks a test or class that only `scripts/test --long` runs. Its kind of fault must keep another test in CI.
+long = unittest.skipUnless(LONG, "runs in scripts/test --long")
 SEED = int(os.environ.get("THALWEG_CRASH_SEED", "1"))
 _given_ports = set()
 

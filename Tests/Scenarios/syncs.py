@@ -81,6 +81,11 @@ class Run:
     def is_complete(self):
         return bool(self.search("process-instances", state="COMPLETED"))
 
+    def expire_lease(self):
+        """Saves the wait after the runner has died. A job that is not active refuses this."""
+        for job in self.search("jobs"):
+            self.thalweg.api.send("PATCH", f"/v2/jobs/{job['jobKey']}", {"changeset": {"timeout": 1}})
+
     def incidents(self):
         def has_ended():
             if any("Program crashed" in self.thalweg.log(node) for node in self.thalweg.nodes):
@@ -114,7 +119,9 @@ class Runner:
 
     def start(self):
         thalweg = self.thalweg
-        command = [thalweg.binary, "runner", "--url", thalweg.api.url, "--label", self.label, "--lease", "2s"]
+        command = [thalweg.binary, "runner", "--url", thalweg.api.url, "--label", self.label, "--lease", "15s"]
+        # With a free slot, the open request of a frozen runner would be given its job again.
+        command += ["--parallel", "1"]
         command += ["--allow-host", "127.0.0.1", "--allow-folder", thalweg.files]
         with (thalweg.root / f"{self.label}.log").open("a") as log:
             self.process = subprocess.Popen(command, env=thalweg.environment, stdout=log, stderr=log)

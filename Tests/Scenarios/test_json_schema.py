@@ -37,7 +37,7 @@ class Schemas(TypesCase):
 
     def test_the_official_suite(self):
         if not SUITE.is_dir():
-            self.skipTest(f"The JSON Schema Test Suite is not in {SUITE}")
+            self.skipTest("optional: needs ../shared/testdata/json-schema")
         count = 0
         for path in sorted(SUITE.glob("*.json")):
             if path.stem in ("refRemote", "vocabulary"):

@@ -109,10 +109,9 @@ class Faults(unittest.TestCase):
         self.check()
         self.assertFalse(orphan.exists())
 
-    @long_test
     def test_a_frozen_writer_is_fenced(self):
         self.boot(nodes=3)
-        for _ in range(3):
+        for _ in range(3 if LONG else 1):
             self.run_some(20)
             node = self.writer()
             api, process = self.thalweg.apis.pop(node), self.thalweg.processes[node]

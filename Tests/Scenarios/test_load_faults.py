@@ -12,7 +12,9 @@ from threading import Event
 
 from database_jobs import DatabaseCase, Shop, deploy_models, query, table
 from databases import Postgres, Proxy
-from harness import LONG, PROJECT, SEED, start_thalweg, wait_for
+from harness import LONG, PROJECT, SEED, long, start_thalweg, wait_for
+
+KILLS = 200 if LONG else 5
 
 
 class RunnerCase(DatabaseCase):
@@ -38,7 +40,7 @@ class FaultTests(RunnerCase):
         cls.start_databases()
 
     def test_kills_at_random_moments(self):
-        chance, kills, count = random.Random(SEED), 0, 3000 if LONG else 1500
+        chance, kills, count = random.Random(SEED), 0, 3000 if LONG else 600
         source = self.write_numbers("numbers.csv", count)
         self.postgres.sql(f"create table numbers as select n as id from generate_series(1, {count}) n")
         for turn in range(1000):
@@ -53,7 +55,7 @@ class FaultTests(RunnerCase):
                 jobs.append(self.transform(rows, table(database, name, atomic=is_atomic, batchSize=10), retries=1000))
             jobs.append(self.transform(source, {"url": shop.url, "batchSize": 10}, retries=1000))
             runner = self.start_runner()
-            while kills < (200 if LONG else 20):
+            while kills < KILLS:
                 database, name, _ = chance.choice(targets[:2])
                 before = database.count(name)
                 if before == count:
@@ -73,7 +75,7 @@ class FaultTests(RunnerCase):
             for database, name, _ in targets:
                 self.assert_numbers(database, name, count)
             self.assertEqual(sorted(int(row["id"]) for row in shop.rows), list(range(1, count + 1)))
-            if kills == (200 if LONG else 20):
+            if kills == KILLS:
                 return
         self.fail("The loads were too fast to be killed")
 
@@ -167,9 +169,10 @@ class FaultTests(RunnerCase):
             self.assert_numbers(database, "outage", 400)
 
 
+@long
 class NightlyPricesTests(RunnerCase):
     def test_prices_reach_the_shop_through_refusals_a_crash_and_a_new_leader(self):
-        count = 500_000 if LONG else 6_000
+        count = 500_000
         thalweg = self.thalweg = start_thalweg(self.addCleanup, nodes=3, runner=False)
         deploy_models(thalweg)
         thalweg.api.deploy({"markup.dmn": (PROJECT / "docs/examples/databases/markup.dmn").read_text()})

@@ -287,7 +287,7 @@ class Jobs(unittest.TestCase):
     def test_characters_without_a_font_are_reported(self):
         # Few systems have a font for Linear A.
         if poppler("fc-list", ":charset=10600"):
-            self.skipTest("a font for Linear A is installed")
+            self.skipTest("optional: a font for Linear A is installed")
         (warning,) = self.make(html="Größe € {{.}}", data="\U00010600")["warnings"]
         self.assertTrue(warning.endswith("blank: \U00010600"), warning)
 
@@ -355,7 +355,7 @@ class Jobs(unittest.TestCase):
         (error,) = self.run_jobs({"html": "x", "eInvoice": {"xml": "hours.csv"}})
         self.assertIn("not well-formed XML", error["message"])
 
-    @unittest.skipUnless(shutil.which("verapdf"), "veraPDF is not installed")
+    @unittest.skipUnless(shutil.which("verapdf"), "optional: veraPDF is not installed")
     def test_verapdf_accepts_pdf_a(self):
         (self.templates / "dot.png").write_bytes(png((0, 128, 0)))
         (self.files / "e.xml").write_text("<Invoice/>")

@@ -5,14 +5,13 @@ import random
 import signal
 import time
 import unittest
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 from databases import MariaDB, Postgres, Proxy, SQLite
 from harness import LONG, SEED, start_thalweg, wait_for
 from syncs import Runner, Sync, insert, serial, unique, writes
 
-KILLS = 200 if LONG else 20
+KILLS = 200 if LONG else 8
 
 
 class Customers:
@@ -63,10 +62,8 @@ class FaultTests(unittest.TestCase):
             (self.lite2, self.my, {"mode": "changes"}),
             (self.pg, self.pg2, {"twoWay": True}),
         ]
-        # Side by side, because each kill is followed by a wait for the lease.
-        with ThreadPoolExecutor(len(cases)) as pool:
-            for future in [pool.submit(self.kill_repeatedly, KILLS // len(cases), *case) for case in cases]:
-                future.result()
+        for case in cases:
+            self.kill_repeatedly(KILLS // len(cases), *case)
 
     def kill_repeatedly(self, kills, source, target, arguments):
         chance, runner = random.Random(f"{SEED} {arguments}"), Runner(self.addCleanup, self.thalweg)
@@ -83,12 +80,14 @@ class FaultTests(unittest.TestCase):
             runner.kill()
             # Only a kill that has interrupted the job counts, and the span follows the machine's speed.
             kills, span = (kills, span / 2) if run.is_complete() else (kills - 1, span * 1.3)
+            run.expire_lease()
             runner.start()
             result = run.result()
             table.check(self)
             self.assertEqual(result["quarantined"], 0)
             # A job that is killed just before it reports runs again, and finds nothing to do.
             self.assertIn(writes(result), [expected, (0, 0, 0)])
+        runner.kill()
 
     def test_connections_that_drop_during_commit(self):
         chance = random.Random(SEED)
@@ -110,7 +109,6 @@ class FaultTests(unittest.TestCase):
                     proxy.break_commits()
                     table.check(self)
 
-    @unittest.skipUnless(LONG, "long tier")
     def test_a_frozen_runner_cannot_write_when_it_wakes(self):
         chance, frozen = random.Random(SEED), Runner(self.addCleanup, self.thalweg)
         table = Customers(self.lite, self.pg)
@@ -124,6 +122,7 @@ class FaultTests(unittest.TestCase):
             self.addCleanup(zombie.wait)
             self.addCleanup(zombie.kill)
             zombie.send_signal(signal.SIGSTOP)
+        run.expire_lease()
         frozen.start()
         self.assertEqual(writes(run.result()), (20, 0, 0))
         zombie.send_signal(signal.SIGCONT)

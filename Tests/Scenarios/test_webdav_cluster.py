@@ -6,7 +6,7 @@ import random
 import subprocess
 import unittest
 
-from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, program, temporary_folder, wait_for
+from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, long, program, temporary_folder, wait_for
 from webdav import Dav, read_status
 
 WINDOWS_TIMES = (
@@ -120,6 +120,7 @@ class Cluster(unittest.TestCase):
         wait_for("its run", lambda: self.thalweg.runs("markers"))
         self.assertEqual(self.delivered("markers"), [("done", "created", 0)])
 
+    @long
     def test_an_order_that_is_put_under_a_lock_becomes_one_pdf_although_the_renderer_crashes(self):
         program("weasyprint")
         examples, folder = PROJECT / "docs/examples/webdav", temporary_folder(self.addCleanup)

@@ -28,7 +28,7 @@ struct TCKTests {
     @Test(
         .enabled(
             if: [root, "/usr/share/zoneinfo/Europe/Paris"].allSatisfy(FileManager.default.fileExists(atPath:)),
-            "needs the DMN TCK and zone files"
+            "optional: needs ../shared/testdata/dmn-tck and zone files"
         )
     )
     func `every case of the TCK passes, except the known ones of level 3`() throws {

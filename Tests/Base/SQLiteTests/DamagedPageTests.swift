@@ -1,6 +1,7 @@
 import Foundation
 import SQLite
 import Testing
+import Tiers
 
 /// The bits of a file, for a test to change some.
 struct BitFile {
@@ -19,8 +20,8 @@ struct BitFile {
     }
 }
 
-/// How many bits tests of damage change: few by default, as many as asked for with THALWEG_BIT_FLIPS.
-let bitFlips = ProcessInfo.processInfo.environment["THALWEG_BIT_FLIPS"].flatMap { Int($0) } ?? 60
+/// How many bits the tests of damage change.
+let bitFlips = Tier.isLong ? 1_000 : 60
 
 @Suite struct DamagedPageTests {
     private let folder: TemporaryFolder

@@ -6,6 +6,7 @@ import RaftLog
 import SimulatedDisk
 import StateStore
 import Testing
+import Tiers
 
 /// Log and state on one disk that loses power at every write and sync: whatever is left of the two must fit together.
 struct LogAndStateTests {
@@ -133,7 +134,7 @@ struct LogAndStateTests {
         .compactsThroughApplied: 2, .installsUnsynced: 2, .removesOldStateFirst: 2,
     ]
 
-    @Test(arguments: ReplicaHost.Mistake.allCases)
+    @Test(.long, arguments: ReplicaHost.Mistake.allCases)
     func `a host that makes a mistake is caught`(
         mistake: ReplicaHost.Mistake
     ) throws {

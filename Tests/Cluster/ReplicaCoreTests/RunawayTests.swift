@@ -4,6 +4,7 @@ import ProcessEngine
 import RaftCore
 import StateStore
 import Testing
+import Tiers
 
 @testable import ReplicaCore
 
@@ -185,7 +186,8 @@ import Testing
         }
     }
 
-    @Test func `every run-away has its turn`() throws {
+    @Test(.long)
+    func `every run-away has its turn`() throws {
         let harness = try ReplicaHarness(limits: Self.limits(burst: 600, total: 1_000_000))
         try harness.define(ReplicaHarness.endless)
         let instances = try (0..<40).map { _ in try #require(harness.created(try harness.submit(Self.start))) }

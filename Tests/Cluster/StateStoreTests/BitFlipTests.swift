@@ -6,13 +6,12 @@ import SQLite
 import StateStore
 import TestCatalogue
 import Testing
+import Tiers
 
 /// Changes bits of files at random, as a disk does. Whatever is changed, nobody gets a wrong answer: what is found is
-/// what was stored, an older state that the log brings forward, or an error. Few by default; as many as asked for with
-/// THALWEG_BIT_FLIPS.
+/// what was stored, an older state that the log brings forward, or an error.
 @Suite struct BitFlipTests {
-    private static let count =
-        ProcessInfo.processInfo.environment["THALWEG_BIT_FLIPS"].flatMap { Int($0) } ?? 40
+    private static let count = Tier.isLong ? 1_000 : 40
 
     /// What became of the changes.
     private struct Tally {

@@ -5,6 +5,7 @@ import ProcessEngine
 import SQLite
 import TestCatalogue
 import Testing
+import Tiers
 
 @testable import StateStore
 
@@ -78,7 +79,8 @@ import Testing
         }
     }
 
-    @Test func `every table is narrowed down to the row and the field`() throws {
+    @Test(.long)
+    func `every table is narrowed down to the row and the field`() throws {
         // A watched name is all key: it has no field that could differ.
         for (table, _) in Schema.installed.replicatedTables where !["membership", "watched_name"].contains(table) {
             try withFolders { left, right in

@@ -25,7 +25,7 @@ import Testing
     @Test(
         .enabled(
             if: FileManager.default.fileExists(atPath: TestModels.conformanceSuite.path),
-            "the BPMN MIWG models are not at ../shared/testdata/bpmn-miwg"
+            "optional: needs ../shared/testdata/bpmn-miwg"
         )
     )
     func `every model of the interchange working group gives a model or findings with lines`() throws {

@@ -14,7 +14,7 @@ import Tiers
 
 /// The same with operators who have instances go on elsewhere while they run. Some may wait for ever then, but the
 /// books stay right, and all can be canceled.
-@Suite struct RandomChangeTests {
+@Suite(.long) struct RandomChangeTests {
     @Test(arguments: 0..<RandomSeeds.partCount)
     func `whatever is changed while instances run, the books are right`(part: UInt64) {
         RandomSeeds.run(part: part, isChanged: true)

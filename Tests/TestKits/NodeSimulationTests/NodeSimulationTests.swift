@@ -2,6 +2,7 @@ import Foundation
 import NodeSimulation
 import Simulation
 import Testing
+import Tiers
 
 /// Random runs of whole nodes; a failing seed is printed, and found again by
 /// `SEED=n scripts/test --filter NodeSimulation`.
@@ -9,7 +10,8 @@ import Testing
     /// The seeds that must show all faults between them.
     static let first = Array(1...20) + [33] as [UInt64]
 
-    @Test func `whole nodes under faults of all kinds keep what they promised, and clients get on`() {
+    @Test(.long)
+    func `whole nodes under faults of all kinds keep what they promised, and clients get on`() {
         let seed = ProcessInfo.processInfo.environment["SEED"].flatMap(UInt64.init)
         var total = ScenarioReport(seed: 0)
         for seed in seed.map({ [$0] }) ?? Self.first {
@@ -46,7 +48,8 @@ import Testing
     /// Seeds with three groups of instances, one of them with a server that is alone.
     static let severalGroups: [UInt64] = [46, 75, 97, 143, 163, 206_155_041]
 
-    @Test func `several groups lose and double no instance or message, though they sleep and slots move`() {
+    @Test(.long)
+    func `several groups lose and double no instance or message, though they sleep and slots move`() {
         var total = ScenarioReport(seed: 0)
         for seed in Self.severalGroups {
             let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
@@ -60,7 +63,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [2, 8]) func `with any number of groups a timer starts one instance`(groups: Int) {
+    @Test(.long, arguments: [2, 8])
+    func `with any number of groups a timer starts one instance`(groups: Int) {
         var options = ScenarioOptions()
         (options.groups, options.faultyTime) = (groups, 3_000)
 

@@ -1,6 +1,7 @@
 import Foundation
 import Simulation
 import Testing
+import Tiers
 
 /// Runs of the key-value scenario. A failing seed is printed with the command that repeats it; a long run is made by
 /// `scripts/simulate`, or here by `THALWEG_SEEDS=n`.
@@ -12,7 +13,7 @@ import Testing
         return Array(1...(environment["THALWEG_SEEDS"].flatMap(UInt64.init) ?? 20))
     }()
 
-    @Test(arguments: Self.seeds)
+    @Test(.long, arguments: Self.seeds)
     func `retrying clients see one register, whatever fails, and the group recovers`(seed: UInt64) {
         let report = KeyValueScenario().run(seed: seed, options: ScenarioOptions())
 
@@ -45,7 +46,8 @@ import Testing
         #expect(first.violations == [])
     }
 
-    @Test func `different seeds take different courses`() {
+    @Test(.long)
+    func `different seeds take different courses`() {
         let seeds: ClosedRange<UInt64> = 1...20
         let traces = Set(seeds.map { KeyValueScenario().run(seed: $0, options: ScenarioOptions()).trace })
 

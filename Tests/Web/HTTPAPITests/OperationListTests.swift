@@ -8,8 +8,9 @@ import Testing
     private static let file = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
         .appending(path: "shared/testdata/camunda-openapi/operations.tsv")
+    private static let isPresent = FileManager.default.fileExists(atPath: file.path)
 
-    @Test(.enabled(if: FileManager.default.fileExists(atPath: file.path)))
+    @Test(.enabled(if: isPresent, "optional: needs ../shared/testdata/camunda-openapi"))
     func `every documented operation is there, if only to say that it is not supported`() throws {
         // given
         let table = RouteTable(installedRoutes)

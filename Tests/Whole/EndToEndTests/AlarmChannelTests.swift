@@ -137,7 +137,7 @@ struct AlarmChannelTests {
         }
         let unpacked = "\(Locations.package)/.build/tools/promtool"
         guard let promtool = Files.exists(unpacked) ? unpacked : SystemText.tool("promtool") else {
-            return print("SKIPPED: metrics and rules were not given to promtool; scripts/setup gets it")
+            return print("SKIPPED the check of metrics and rules: promtool is not installed")
         }
         let lint = try await run([promtool, "check", "metrics"], input: metrics)
         let rules = try await run([promtool, "test", "rules", "\(folder)/rules.test.yml"])

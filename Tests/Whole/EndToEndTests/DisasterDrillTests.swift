@@ -7,8 +7,8 @@ import Tiers
 @Suite(.serialized) struct DisasterDrillTests {
     @Test(
         arguments: Tier.cases(
-            ["node-lost", "majority-recovered"],
-            long: ["all-disks-lost", "site-lost-2-2-1", "main-site-lost"]
+            ["main-site-lost"],
+            long: ["node-lost", "majority-recovered", "all-disks-lost", "site-lost-2-2-1"]
         )
     )
     func `a loss is noticed and made good, and costs no more than was announced`(name: String) async throws {

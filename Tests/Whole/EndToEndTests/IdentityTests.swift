@@ -2,6 +2,7 @@ import Foundation
 import JSON
 import ProcessKit
 import Testing
+import Tiers
 
 /// Nodes whose identity is another's: a copied data folder, a folder that was formatted anew.
 @Suite(.timeLimit(.minutes(3))) struct IdentityTests {

@@ -1,9 +1,10 @@
 import Foundation
 import ProcessKit
 import Testing
+import Tiers
 
 /// A server that other machines can reach, and the workers and the proxy of docs/examples in front of it.
-@Suite struct NetworkTests {
+@Suite(.long) struct NetworkTests {
     private static let namespaces = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
     private static let hasNamespaces: Bool = {

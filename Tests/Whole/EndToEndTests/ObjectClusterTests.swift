@@ -2,6 +2,7 @@ import Foundation
 import JSON
 import ProcessKit
 import Testing
+import Tiers
 
 /// The chunks of objects among several nodes.
 @Suite(.timeLimit(.minutes(6))) struct ObjectClusterTests {

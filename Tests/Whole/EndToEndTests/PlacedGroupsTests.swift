@@ -81,8 +81,7 @@ import Tiers
         #expect(row.text("state") == "COMPLETED")
     }
 
-    @Test(.long)
-    func `a node serves a group that it has given up, and gets it back though nodes are killed`() async throws {
+    @Test func `a node serves a group that it has given up, and gets it back though nodes are killed`() async throws {
         try await TestCluster.with(groups: 2, founders: 4) { cluster in
             try await restart([1, 2, 3, 4], cluster)
             let voters = try await operate("plan --wait 30s", cluster, node: 1)[0]
@@ -212,12 +211,7 @@ import Tiers
         }
     }
 
-    @Test(
-        arguments: Tier.cases(
-            ["add-groups-under-load"],
-            long: ["grow-3-to-5", "lose-node-of-5", "drain-node", "shrink-5-to-3"]
-        )
-    )
+    @Test(.long, arguments: ["add-groups-under-load", "grow-3-to-5", "lose-node-of-5", "drain-node", "shrink-5-to-3"])
     func `a drill in which replicas or slots move passes in its short form`(name: String) async throws {
         let (result, _) = try await ShortDrill.perform(named: name)
 

@@ -3,6 +3,7 @@ import Glibc
 import JSON
 import ProcessKit
 import Testing
+import Tiers
 
 /// Runners as processes, on good days and bad ones. What each kind of job does is in *BuiltInJobsTests*.
 @Suite(.timeLimit(.minutes(5))) struct RunnerTests {
@@ -127,7 +128,7 @@ import Testing
         }
     }
 
-    /// With `THALWEG_LONG_FREEZE=1` the node stays frozen for a minute.
+    /// In a long run the node stays frozen for a minute.
     @Test(arguments: ["freezes", "jumps ahead"])
     func `when the node freezes or its time jumps, the old attempt is killed and the new one counts`(fault: String)
         async throws
@@ -143,7 +144,7 @@ import Testing
                 try await user.call("PUT", "/v2/clock", #"{"timestamp":\#(tomorrow)}"#)
             }
             try await untilGone(daemon)
-            if fault == "freezes", ProcessInfo.processInfo.environment["THALWEG_LONG_FREEZE"] == "1" {
+            if fault == "freezes", Tier.isLong {
                 try await Task.sleep(for: .seconds(60))
             }
             user.server.process?.signal(SIGCONT)

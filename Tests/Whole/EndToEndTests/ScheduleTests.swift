@@ -2,6 +2,7 @@ import Foundation
 import JSON
 import ProcessKit
 import Testing
+import Tiers
 
 /// Schedules on real servers, whose clock the tests move.
 @Suite(.timeLimit(.minutes(10))) struct ScheduleTests {
@@ -138,13 +139,13 @@ import Testing
         }
     }
 
-    /// With `THALWEG_ALL_ZONES=1`: every zone from 2020 to 2040.
+    /// A long run checks every zone from 2020 to 2040.
     @Test func `instants are those of cronsim, and holidays those of the package holidays`() async throws {
         try await TestServer.with { server in
             try await server.start()
             try await Account(server).client("schedules", "apply", "\(Self.examples)/calendars.yaml")
             let script = "\(Locations.package)/Tests/Whole/EndToEndTests/Python/schedules_test.py"
-            let options = ProcessInfo.processInfo.environment["THALWEG_ALL_ZONES"] == "1" ? ["--all"] : []
+            let options = Tier.isLong ? ["--all"] : []
 
             let result = try await run([Locations.python, script, server.url] + options, seconds: 590)
 

@@ -2,6 +2,7 @@ import Foundation
 import JSON
 import ProcessKit
 import Testing
+import Tiers
 
 /// What operators can and cannot do with sites. Their loss under load is rehearsed by *DisasterDrillTests*.
 @Suite(.timeLimit(.minutes(5)), .serialized) struct SiteTests {

@@ -5,6 +5,7 @@ import Randomness
 import SQLite
 import TestCatalogue
 import Testing
+import Tiers
 
 @testable import StateStore
 

@@ -1,10 +1,11 @@
 import Foundation
 import ProcessKit
 import Testing
+import Tiers
 
 /// Runs the manual's pages on clusters, backups and recovery as they are written, with three network namespaces as
 /// machines.
-@Suite
+@Suite(.long)
 struct ThreeMachinesTests {
     private static let namespaces = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 

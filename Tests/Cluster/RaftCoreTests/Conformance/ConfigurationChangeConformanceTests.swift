@@ -4,7 +4,7 @@ import Testing
 @testable import RaftCore
 
 /// The files on changes of members: simple changes, entering and leaving joint configurations.
-@Suite(.enabled(if: DataDrivenFile.isPresent))
+@Suite(.enabled(if: DataDrivenFile.isPresent, "optional: needs ../shared/testdata/etcd-raft"))
 struct ConfigurationChangeConformanceTests {
     static let folder = "confchange/testdata"
 

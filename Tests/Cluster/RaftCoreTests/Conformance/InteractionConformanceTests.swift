@@ -3,7 +3,7 @@ import RaftCore
 import Testing
 
 /// The interaction files: whole groups driven command by command.
-@Suite(.enabled(if: DataDrivenFile.isPresent))
+@Suite(.enabled(if: DataDrivenFile.isPresent, "optional: needs ../shared/testdata/etcd-raft"))
 struct InteractionConformanceTests {
     static let folder = "testdata"
 

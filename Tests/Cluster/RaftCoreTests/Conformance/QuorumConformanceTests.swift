@@ -3,7 +3,7 @@ import RaftCore
 import Testing
 
 /// The quorum files: how far a majority or a joint quorum has committed, and how a vote stands.
-@Suite(.enabled(if: DataDrivenFile.isPresent))
+@Suite(.enabled(if: DataDrivenFile.isPresent, "optional: needs ../shared/testdata/etcd-raft"))
 struct QuorumConformanceTests {
     static let folder = "quorum/testdata"
 

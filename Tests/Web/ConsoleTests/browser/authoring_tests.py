@@ -5,7 +5,7 @@ import subprocess
 import sys
 import tempfile
 
-from browser import MARKUP, BrowserTest, answer, choose_file, new_page, press, thorough
+from browser import MARKUP, BrowserTest, answer, choose_file, long, new_page, press
 from playwright.sync_api import expect
 from servers import BINARY, PROJECT, Client, Node, eventually, example, free_ports
 
@@ -92,7 +92,7 @@ class EditorTests(BrowserTest):
         self.node.client.complete(instance)
         eventually(lambda: self.node.client.search("element-instances", elementId="EndEvent_1", state="COMPLETED"))
 
-    @thorough
+    @long
     def test_a_file_keeps_what_the_modeler_does_not_know(self):
         text = example("one-task", "foreign").replace("<zeebe:task", '<x:y xmlns:x="urn:x"><!-- z --></x:y><zeebe:task')
         page = self.open(self.node, "editor")
@@ -114,7 +114,7 @@ class EditorTests(BrowserTest):
         answer(page, "Discard draft")
         expect(page.get_by_label("Name", exact=True)).to_have_value("One task")
 
-    @thorough
+    @long
     def test_a_bundle_is_deployed_to_another_cluster_of_the_fleet(self):
         near = self.enterContext(Node("--fleet-allow", self.node.address))
         near.client.ask("PUT", "/thalweg/v1/fleet/far", {"addresses": [self.node.address]})
@@ -130,7 +130,7 @@ class EditorTests(BrowserTest):
         ]
         self.assertEqual(found, [0, 1])
 
-    @thorough
+    @long
     def test_every_editor_in_both_themes_and_widths(self):
         key = self.node.client.deploy(example("order-process"))["order-process"]
         for theme, width, locale in [
@@ -147,7 +147,7 @@ class EditorTests(BrowserTest):
 
 
 class TourTests(BrowserTest):
-    @thorough
+    @long
     def test_a_newcomer_fixes_the_failed_nightly_run(self):
         command = [sys.executable, PROJECT / "scripts/demo.d/tour.py", BINARY]
         tour = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))

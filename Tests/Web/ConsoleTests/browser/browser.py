@@ -12,7 +12,7 @@ from playwright.sync_api import expect, sync_playwright
 from servers import PASSWORD, PATIENCE, PROJECT
 
 PICTURES = pathlib.Path(os.environ.get("THALWEG_PICTURES", PROJECT / ".build" / "console-pictures"))
-IS_THOROUGH = os.environ.get("THALWEG_CONSOLE_THOROUGH") == "1"
+LONG = os.environ.get("THALWEG_LONG") == "1"
 RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]
 MARKUP = "<img src=x onerror=alert(1)>"
 WATCH_FOCUS = """() => {
@@ -23,15 +23,18 @@ WATCH_FOCUS = """() => {
     return unreached.size;
 }"""
 
-thorough = unittest.skipUnless(IS_THOROUGH, "takes long; run with --thorough")
+long = unittest.skipUnless(LONG, "runs in scripts/test --long")
 expect.set_options(timeout=PATIENCE * 1_000)
 
 
 @functools.cache
 def chromium():
+    path = os.environ.get("CHROMIUM", "/usr/bin/chromium")
+    if not os.access(path, os.X_OK):
+        raise unittest.SkipTest("Chromium is not installed; run scripts/setup --tests, or set CHROMIUM")
     playwright = sync_playwright().start()
     atexit.register(playwright.stop)
-    return playwright.chromium.launch(executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium"))
+    return playwright.chromium.launch(executable_path=path)
 
 
 def new_page(width=1440, height=900, locale="en", **options):

@@ -1,13 +1,13 @@
 """The manual's stories about changing running instances."""
 
-from browser import MARKUP, BrowserTest, answer, press, thorough
+from browser import MARKUP, BrowserTest, answer, long, press
 from playwright.sync_api import expect
 from servers import PROJECT, Node, eventually
 
 EXAMPLES = PROJECT / "docs/examples"
 
 
-@thorough
+@long
 class ChangeTests(BrowserTest):
     @classmethod
     def setUpClass(cls):

@@ -11,11 +11,11 @@ import types
 
 from playwright.sync_api import expect
 
-from browser import BrowserTest, answer, choose_file, press, thorough
+from browser import BrowserTest, answer, choose_file, long, press
 from servers import BINARY, PROJECT, Client, Cluster, Node, eventually, example
 
 
-@thorough
+@long
 class ClusterTests(BrowserTest):
     def test_a_page_follows_its_instance_while_nodes_die_until_there_is_no_majority(self):
         cluster = self.enterContext(Cluster())

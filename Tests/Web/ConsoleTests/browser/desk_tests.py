@@ -1,10 +1,10 @@
-"""The pages for runs, schedules, runners and data. With --thorough, all of it again through a node of the fleet."""
+"""The pages for runs, schedules, runners and data. With --long, all of it again through a node of the fleet."""
 
 import pathlib
 import re
 import time
 
-from browser import IS_THOROUGH, MARKUP, BrowserTest, answer, choose_file, press, thorough
+from browser import LONG, MARKUP, BrowserTest, answer, choose_file, long, press
 from desk import SERVICE, Desk, nightly
 from playwright.sync_api import expect
 from servers import PASSWORD, Node, eventually
@@ -56,7 +56,7 @@ class DeskTests(BrowserTest):
             "subscriptions": "order.*", "subscriptions/erp": MARKUP, "services": "restaurant",
             "services/restaurant": MARKUP, "calendars/plant": MARKUP,
         }  # fmt: skip
-        if IS_THOROUGH:
+        if LONG:
             pages |= {"calendars": "plant", "schedules/orders": MARKUP}
         page = self.visit("", width=width, color_scheme=theme)
         press(page, language)
@@ -64,20 +64,20 @@ class DeskTests(BrowserTest):
             with self.subTest(page=path):
                 self.go(page, path)
                 expect(page.locator(".page")).to_contain_text(text)
-                if IS_THOROUGH:
+                if LONG:
                     name = re.sub(r"\W+", "-", re.sub(r"/runner.*|/\d+", "-one", path)) or "home"
                     self.picture(page, f"{name}-{theme}-{width}", full_page=True)
                 self.assertEqual(page.locator("img[src=x], .banner, .page > .problem").all_inner_texts(), [])
                 self.assertNotRegex(page.locator(".page").inner_text(), "s3cr3t|undefined|NaN|\\[object")
                 self.check_accessibility(page)
-                if IS_THOROUGH and theme == "light":
+                if LONG and theme == "light":
                     self.check_keyboard(page)
 
     def test_all_pages(self):
         """In another theme, width and language than the other pages are always checked in."""
         self.check_pages("dark", 360, "Deutsch")
 
-    @thorough
+    @long
     def test_all_pages_in_other_looks(self):
         for theme, width in [("dark", 1440), ("light", 360), ("light", 1440)]:
             self.check_pages(theme, width, "English")
@@ -164,7 +164,7 @@ class DeskTests(BrowserTest):
         press(page, "Test")
         expect(page.locator(".heading .sign")).to_have_text("Works")
 
-    @thorough
+    @long
     def test_other_operations_on_runs_and_schedules(self):
         self.desk.deploy("loop.bundle.yaml", LOOP)
         page = self.visit("bundles/loop")
@@ -191,7 +191,7 @@ class DeskTests(BrowserTest):
         answer(page, "Delete")
         expect(page.locator("h1")).to_have_text("Schedules")
 
-    @thorough
+    @long
     def test_other_operations_on_resources(self):
         page, desk = self.visit(f"runners/{self.desk.runner}"), self.desk
         press(page, "Pause")
@@ -256,7 +256,7 @@ class DeskTests(BrowserTest):
         answer(page, "Compare rows")
         expect(card(page, "Rows that differ")).to_contain_text('{"id":1}')
 
-    @thorough
+    @long
     def test_long_log_is_searched_and_scrolled(self):
         script = "seq -f 'line %.0f of a log that is too long to be replicated' 100000"
         self.desk.deploy("loud.bundle.yaml", f'name: loud\nsteps: [{{id: talk, shell: "{script}"}}]')
@@ -273,7 +273,7 @@ class DeskTests(BrowserTest):
         expect(page.locator(".log-line mark")).to_have_count(1)
         print(f"\nsearched 100,000 lines in {time.monotonic() - began:.2f} s")
 
-    @thorough
+    @long
     def test_reader_sees_no_actions_and_is_refused_nothing(self):
         self.api.user("rita", "roles/reader", password=PASSWORD)
         refused = []
@@ -287,7 +287,7 @@ class DeskTests(BrowserTest):
             self.assertLessEqual(offered, {"Download", "Check a value", "Add a subscription"}, path)
         self.assertEqual(refused, [])
 
-    @thorough
+    @long
     def test_empty_pages_say_how_to_begin(self):
         page = self.open(self.near, "runs")
         for path in [*LISTS, "plugins"]:
@@ -296,7 +296,7 @@ class DeskTests(BrowserTest):
             self.check_accessibility(page)
         self.picture(page, "empty")
 
-    @thorough
+    @long
     def test_keyboard_reaches_a_folded_section_and_a_row(self):
         page = self.visit("")
         page.get_by_role("button", name="Integration").press("Enter")
@@ -309,7 +309,7 @@ class DeskTests(BrowserTest):
         expect(page.locator("h1")).to_have_text(name)
 
 
-@thorough
+@long
 class DeskInFleetTests(DeskTests):
     test_all_pages_in_other_looks = test_empty_pages_say_how_to_begin = None
     test_reader_sees_no_actions_and_is_refused_nothing = None

@@ -1,4 +1,4 @@
-"""Tenants, conflicts, secrets, calendars, long lists and the fleet's alarms. All of it needs --thorough."""
+"""Tenants, conflicts, secrets, calendars, long lists and the fleet's alarms. All of it needs --long."""
 
 import base64
 import hmac
@@ -6,7 +6,7 @@ import json
 import re
 import time
 
-from browser import BrowserTest, answer, press, thorough
+from browser import BrowserTest, answer, long, press
 from desk import SERVICE, SYNC, Desk
 from desk_tests import LISTS, card
 from large import bundle, deploy
@@ -21,7 +21,7 @@ def signature(secret, fields, body):
     return "v1," + base64.b64encode(hmac.digest(key, signed, "sha256")).decode()
 
 
-@thorough
+@long
 class OperationTests(BrowserTest):
     @classmethod
     def setUpClass(cls):

@@ -7,7 +7,7 @@ import xml.sax.saxutils
 
 from playwright.sync_api import expect
 
-from browser import IS_THOROUGH, MARKUP, BrowserTest, choose_file
+from browser import LONG, MARKUP, BrowserTest, choose_file
 from servers import Cluster, Node, eventually, example
 
 REPORT = {
@@ -113,7 +113,7 @@ def add_tests():
         ("dark", 768, "English", False),
         ("light", 320, "English", False),
     ]:
-        if is_always or IS_THOROUGH:
+        if is_always or LONG:
             name = f"test_every_page_in_the_{theme}_theme_{width}_pixels_wide"
             setattr(PageTests, name, lambda self, look=(theme, width, language): self.check_pages(*look))
 

@@ -3,7 +3,7 @@
 import json
 import pathlib
 
-from browser import IS_THOROUGH, MARKUP, BrowserTest, press, thorough
+from browser import LONG, MARKUP, BrowserTest, long, press
 from playwright.sync_api import expect
 from servers import Node, eventually, thalweg
 
@@ -34,7 +34,7 @@ class PluginTests(BrowserTest):
         press(page.locator("dialog"), "Enable")
         link = page.get_by_role("link", name="Hello from acme")
         expect(link).to_be_visible()
-        for theme, width in [("dark", 360), ("dark", 1440), ("light", 360)] * IS_THOROUGH + [("light", 1440)]:
+        for theme, width in [("dark", 360), ("dark", 1440), ("light", 360)] * LONG + [("light", 1440)]:
             page.emulate_media(color_scheme=theme)
             page.set_viewport_size({"width": width, "height": 900})
             self.check_accessibility(page)
@@ -65,7 +65,7 @@ class PluginTests(BrowserTest):
         expect(page.get_by_text("No enabled plug-in has this page.")).to_be_visible()
         self.faults[:] = [fault for fault in self.faults if "/v2/topology" not in fault]
 
-    @thorough
+    @long
     def test_without_a_login_the_console_keeps_a_page_to_its_operations(self):
         _, page, _ = self.open_page()
         self.assertEqual(page.frames[1].evaluate(REQUEST, ["GET", "/v2/topology"]), 403)

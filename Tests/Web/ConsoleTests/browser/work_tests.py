@@ -6,7 +6,7 @@ from pathlib import Path
 
 from playwright.sync_api import expect
 
-from browser import MARKUP, BrowserTest, answer, press, thorough
+from browser import MARKUP, BrowserTest, answer, long, press
 from endurance import SLACK, growth
 from servers import Node, eventually, example, model
 
@@ -344,7 +344,7 @@ class WorkTests(BrowserTest):
         expect(page.locator(".heading .sign")).to_have_text("Completed")
         expect(page.locator(".banner")).to_have_count(0)
 
-    @thorough
+    @long
     def test_an_instance_with_a_hundred_thousand_elements_is_shown(self):
         node = self.enterContext(Node("--instance-burst", "1000000", "--instance-budget", "1000000"))
         node.client.deploy(LOOP)
@@ -355,7 +355,7 @@ class WorkTests(BrowserTest):
         expect(page.locator(".badge-active")).to_have_text("100k", timeout=300_000)
         self.assertLess(page.evaluate("document.querySelectorAll('*').length"), 3_000)
 
-    @thorough
+    @long
     def test_a_tab_that_is_open_for_eight_hours_does_not_grow(self):
         page = self.open(self.node, "about")
 

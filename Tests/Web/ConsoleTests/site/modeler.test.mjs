@@ -27,7 +27,11 @@ const modelsIn = path => {
 };
 const isLong = 'THALWEG_LONG' in process.env;
 const examples = modelsIn('docs/examples');
-const files = [...examples, ...modelsIn('../shared/testdata/bpmn-miwg')];
+const interchange = modelsIn('../shared/testdata/bpmn-miwg');
+const files = [...examples, ...interchange];
+if (interchange.length === 0) {
+    test('the BPMN MIWG models', { skip: 'optional: needs ../shared/testdata/bpmn-miwg' });
+}
 
 function drawing(source = newModel('p')) {
     const session = new ModelSession(source);

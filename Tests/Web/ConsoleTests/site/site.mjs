@@ -1,9 +1,13 @@
 // The console as a server assembles it from the shell and the features' folders: see ConsoleSite.swift.
 
+import { webcrypto } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+
+// Browsers have this global, but Debian 12's Node.js 18 does not.
+globalThis.crypto ??= webcrypto;
 
 const sources = fileURLToPath(new URL('../../../../Sources/', import.meta.url));
 

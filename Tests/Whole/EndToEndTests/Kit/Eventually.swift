@@ -34,11 +34,13 @@ func eventually<Value>(
     within limit: Duration = .seconds(60),
     _ probe: () async throws -> Value?
 ) async throws -> Value {
-    let deadline = ContinuousClock.now + limit
+    let start = ContinuousClock.now
     while true {
         if let value = try await probe() { return value }
-        guard ContinuousClock.now < deadline else { throw Failure("Expected within \(limit): \(what)") }
-        try await Task.sleep(for: .milliseconds(25))
+        let waited = ContinuousClock.now - start
+        guard waited < limit else { throw Failure("Expected within \(limit): \(what)") }
+        // Probes take processor time from the servers, so they become rarer as the wait goes on.
+        try await Task.sleep(for: min(.milliseconds(25) + waited / 10, .milliseconds(250)))
     }
 }
 

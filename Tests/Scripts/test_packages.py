@@ -1,0 +1,31 @@
+"""The packages, made of the build under test, on systems that have never seen Swift."""
+
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+PROJECT = Path(__file__).resolve().parents[2]
+BINARY = os.environ.get("THALWEG_BINARY", PROJECT / ".build/debug/thalweg")
+# The exit code with which the check says that this machine cannot run it.
+CANNOT_RUN = 77
+
+
+def run(*command):
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+
+
+class Packages(unittest.TestCase):
+    @unittest.skipUnless(os.geteuid() == 0, "a scratch root needs root")
+    def test_they_install_and_the_guides_lead_to_a_cluster_with_accounts_a_restore_and_an_upgrade(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        made = run(PROJECT / "scripts/package", "--binary", BINARY, "--out", folder)
+        self.assertEqual(made.returncode, 0, made.stdout)
+
+        result = run(PROJECT / "scripts/package.d/check", folder)
+
+        if result.returncode == CANNOT_RUN:
+            self.skipTest(result.stdout.strip())
+        # The whole output has a thousand lines, and what failed is at its end.
+        self.assertEqual(result.returncode, 0, result.stdout[max(0, result.stdout.find("FAILED: ")) :])
