@@ -49,7 +49,7 @@ CONSTANTS = {
 }
 MILLISECONDS = {
     "Lifetime of an idempotency key": "ReplicaLimits.rememberedMilliseconds",
-    "Clock offset": "RightToLead.clockLimit",
+    "Clock offset": "LeaderEligibility.clockLimit",
 }
 PAGE_ROWS = "Rows in a page of search results"
 

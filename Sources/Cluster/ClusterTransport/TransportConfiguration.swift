@@ -43,7 +43,7 @@ package struct TransportConfiguration: Sendable {
     /// Drawn at random for each start of a process: tells apart two that run from a folder and its copy.
     package var processID: UInt64
     /// What is known of the others' folders; nil keeps it until the process ends.
-    package var directories: (any DirectoryMemory)?
+    package var directories: (any DirectoryRegistry)?
     /// How far the node runs ahead of the wall clock. Peers compare the time that it would lead with.
     package var clockAheadMilliseconds: Int64 = 0
     /// The IP address or name to listen on.
@@ -62,7 +62,7 @@ package struct TransportConfiguration: Sendable {
         node: NodeID,
         clusterID: String,
         directoryID: String,
-        directories: (any DirectoryMemory)? = nil,
+        directories: (any DirectoryRegistry)? = nil,
         listenHost: String = "127.0.0.1",
         listenPort: UInt16 = 0,
         certificateFolder: String,

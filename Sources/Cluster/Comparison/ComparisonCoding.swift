@@ -81,9 +81,9 @@ extension ComparisonAnswer: BinaryCodable {
         case 0: self = .taken
         case 1: self = .waiting
         case 2: self = .reading(rows: try reader.unsigned())
-        case 3: self = .sums(try StateSums(from: &reader))
-        case 4: self = .ranges(try reader.list { try PartSum(from: &$0) })
-        case 5: self = .rows(try reader.list { try RowSum(from: &$0) }, isComplete: try reader.bool())
+        case 3: self = .sums(try StateChecksums(from: &reader))
+        case 4: self = .ranges(try reader.list { try PartChecksum(from: &$0) })
+        case 5: self = .rows(try reader.list { try RowChecksum(from: &$0) }, isComplete: try reader.bool())
         case 6: self = .values(try RowValues(from: &reader))
         case 7: self = .failed(try reader.string())
         case let other: throw DecodingFailure("Expected an answer of kind 0 to 7, but got \(other)")
@@ -96,7 +96,7 @@ extension RowKey: BinaryCodable {
     package init(from reader: inout ByteReader) throws { values = try reader.list { try StoredValue(from: &$0) } }
 }
 
-extension PartSum: BinaryCodable {
+extension PartChecksum: BinaryCodable {
     package func write(to writer: inout ByteWriter) {
         writer.write(rows)
         sum.write(to: &writer)
@@ -108,7 +108,7 @@ extension PartSum: BinaryCodable {
     }
 }
 
-extension StateSums: BinaryCodable {
+extension StateChecksums: BinaryCodable {
     package func write(to writer: inout ByteWriter) {
         writer.write(index)
         writer.write(isKept)
@@ -124,11 +124,11 @@ extension StateSums: BinaryCodable {
         index = try reader.logIndex()
         isKept = try reader.bool()
         ended = try StateDigest(from: &reader)
-        tables = try reader.list { Table(name: try $0.string(), part: try PartSum(from: &$0)) }
+        tables = try reader.list { Table(name: try $0.string(), part: try PartChecksum(from: &$0)) }
     }
 }
 
-extension RowSum: BinaryCodable {
+extension RowChecksum: BinaryCodable {
     package func write(to writer: inout ByteWriter) {
         key.write(to: &writer)
         sum.write(to: &writer)

@@ -32,7 +32,7 @@ package struct RowKey: Hashable, Comparable, Sendable {
 }
 
 /// How many rows some part of a table has, and what they come to.
-package struct PartSum: Hashable, Sendable {
+package struct PartChecksum: Hashable, Sendable {
     package var rows: UInt64
     package var sum: StateDigest
 
@@ -43,7 +43,7 @@ package struct PartSum: Hashable, Sendable {
 }
 
 /// What the state of a member comes to at an entry.
-package struct StateSums: Hashable, Sendable {
+package struct StateChecksums: Hashable, Sendable {
     /// The entry right after which the state was looked at.
     package var index: LogIndex
     /// Whether the rows come to what the member has kept of them all along: without, they were changed from outside.
@@ -56,9 +56,9 @@ package struct StateSums: Hashable, Sendable {
 
     package struct Table: Hashable, Sendable {
         package var name: String
-        package var part: PartSum
+        package var part: PartChecksum
 
-        package init(name: String, part: PartSum) {
+        package init(name: String, part: PartChecksum) {
             self.name = name
             self.part = part
         }
@@ -73,7 +73,7 @@ package struct StateSums: Hashable, Sendable {
 }
 
 /// A row of a table, by its hash alone.
-package struct RowSum: Hashable, Sendable {
+package struct RowChecksum: Hashable, Sendable {
     package var key: RowKey
     package var sum: StateDigest
 
@@ -115,9 +115,9 @@ package enum ComparisonAnswer: Hashable, Sendable {
     case waiting
     /// It is reading, and has read so many rows.
     case reading(rows: UInt64)
-    case sums(StateSums)
-    case ranges([PartSum])
-    case rows([RowSum], isComplete: Bool)
+    case sums(StateChecksums)
+    case ranges([PartChecksum])
+    case rows([RowChecksum], isComplete: Bool)
     case values(RowValues)
     /// It cannot be compared.
     case failed(String)

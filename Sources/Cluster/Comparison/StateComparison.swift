@@ -45,7 +45,7 @@ package struct StateComparison: Sendable {
     struct Member {
         var node: UInt64
         var absence: String?
-        var sums: StateSums?
+        var sums: StateChecksums?
         /// What it said in the present phase.
         var said: ComparisonAnswer?
         var rowsRead: UInt64 = 0
@@ -211,7 +211,7 @@ package struct StateComparison: Sendable {
     // MARK: Rows
 
     private mutating func compareRanges() {
-        let parts = present.compactMap { member -> [PartSum]? in
+        let parts = present.compactMap { member -> [PartChecksum]? in
             if case .ranges(let parts) = member.said { parts } else { nil }
         }
         guard let first = parts.first, parts.allSatisfy({ $0.count == first.count }) else {

@@ -88,7 +88,7 @@ package struct GroupStatus: Hashable, Sendable {
     /// The entry that `digest` belongs to. All nodes must have the same digest at the same entry.
     package var digestIndex: LogIndex = .zero
     /// How sure it is that this node's state is right.
-    package var state = StateStanding.sound
+    package var state = StateCondition.sound
     /// Why it is not, in words for the operator.
     package var stateReason: String? = nil
     /// The last entry at which a majority of the members had the same state as this node; 0 before the first.
@@ -121,7 +121,7 @@ package struct GroupStatus: Hashable, Sendable {
 }
 
 /// What is known of a group's state on a node.
-package enum StateStanding: String, Hashable, Sendable {
+package enum StateCondition: String, Hashable, Sendable {
     /// Nothing speaks against it.
     case sound
     /// The members differ, and it is not settled whose state is right.

@@ -1,5 +1,5 @@
 /// What one node has and uses of its machine. What is nil has not been measured yet.
-package struct NodeFigures: Hashable, Sendable {
+package struct NodeResources: Hashable, Sendable {
     /// In milliseconds since 1970, like `certificateExpiry`.
     package var startTime: Int64
     /// Nil for a node that is alone.
@@ -35,7 +35,7 @@ package enum InspectionFailure: Error, Hashable, Sendable {
 
 /// Asks any member of the cluster about itself. That needs no quorum.
 package protocol InspectionGateway: Sendable {
-    func figures(of node: UInt64) async throws(InspectionFailure) -> NodeFigures
+    func figures(of node: UInt64) async throws(InspectionFailure) -> NodeResources
     /// The lines that it still has behind this one; all of them for who has read an earlier process.
     func log(of node: UInt64, after number: Int) async throws(InspectionFailure) -> [LogLine]
 }

@@ -52,7 +52,7 @@ extension ClusterSettings {
         // Another process may have used it before it was locked.
         try checkUnused(folder)
         DataFolder.noteHolder(lock)
-        try FolderSettling.settle(folder)
+        try FolderSync.settle(folder)
         try DataFolder.writeFormatIfMissing(folder)
         let text = String(decoding: settings.encoded(), as: UTF8.self) + "\n"
         try DataFolder.writeDurably(text, to: fileName, in: folder)

@@ -12,7 +12,7 @@ struct ClusterParts: Sendable {
     let link: ClusterLink
     let snapshots: SnapshotExchange
     let repairer: StateRepairer
-    let health: HealthWatch
+    let health: LeadershipMonitor
     private let traffic: PeerTraffic
 
     init(_ settings: ClusterSettings, _ context: NodeContext, _ services: [any NodeService]) throws {
@@ -27,7 +27,7 @@ struct ClusterParts: Sendable {
             groups: base.groups,
             files: files,
             damages: base.damages,
-            pace: MovePace(
+            pace: MoveThrottle(
                 bytesPerSecond: base.configuration.moveBytesPerSecond,
                 groups: base.groups,
                 node: base.node,
@@ -45,7 +45,7 @@ struct ClusterParts: Sendable {
             clock: base.clock,
             logger: logger
         )
-        health = HealthWatch(link: link, right: right, groups: base.groups, clock: base.clock, logger: logger)
+        health = LeadershipMonitor(link: link, right: right, groups: base.groups, clock: base.clock, logger: logger)
         traffic = PeerTraffic(
             link: link,
             groups: base.groups,

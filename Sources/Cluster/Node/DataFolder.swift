@@ -53,7 +53,7 @@ package final class DataFolder: Sendable {
             // Another process may have changed it before it was locked.
             try DataFolder.check(path)
             DataFolder.noteHolder(lock)
-            try FolderSettling.settle(path)
+            try FolderSync.settle(path)
             try DataFolder.writeFormatIfMissing(path)
             let file = try DataFolder.readIdentity(path) ?? DataFolder.makeIdentity(path)
             identity = file.identity
@@ -76,8 +76,8 @@ package final class DataFolder: Sendable {
     }
 
     /// What a running node works on.
-    var place: FolderPlace {
-        FolderPlace(
+    var place: FolderInodes {
+        FolderInodes(
             [path] + ["lock", "identity", "log", "log/lock", "state", "history"].map { "\(path)/\($0)" }
         )
     }

@@ -44,14 +44,14 @@ final class FileScan: Sendable {
 
     private let log: any DurableLog
     private let sources: Sources
-    private let damages: DamageWatch
+    private let damages: DamageMonitor
     private let logger: Logger
     private let pace: Pace
     private let signal = StopSignal()
     private let known = Mutex(Progress())
     private let finished = DispatchSemaphore(value: 0)
 
-    init(log: any DurableLog, sources: @escaping Sources, damages: DamageWatch, logger: Logger, pace: Pace = Pace()) {
+    init(log: any DurableLog, sources: @escaping Sources, damages: DamageMonitor, logger: Logger, pace: Pace = Pace()) {
         self.log = log
         self.sources = sources
         self.damages = damages
@@ -132,7 +132,7 @@ final class FileScan: Sendable {
         }
     }
 
-    private func tell(_ findings: [String], about subject: DamageWatch.Subject) {
+    private func tell(_ findings: [String], about subject: DamageMonitor.Subject) {
         if findings.isEmpty { return damages.foundSound(subject) }
         for finding in findings { damages.note(subject, finding) }
     }

@@ -28,14 +28,14 @@ struct GroupConnections: Sendable {
     /// A replica knows of another leader or of other members.
     var sightChanged: @Sendable () -> Void
     /// Tells a new leader when it has what group 0 has for it; nil for a node that is alone.
-    var briefing: LeaderBriefing?
+    var briefing: LeaderCatchUp?
     /// Takes the placement table from group 0.
     var placement: KnownPlacement
     var coordinator: any GroupCoordinator
     /// Makes the observers of a replica that starts.
     var observers: @Sendable (GroupID) -> [any StateObserver]
     /// Is told of what cannot be read.
-    var damages: DamageWatch
+    var damages: DamageMonitor
     /// The node cannot go on.
     var fail: @Sendable (String) -> Void
 }

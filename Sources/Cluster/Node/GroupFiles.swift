@@ -10,11 +10,11 @@ final class GroupFiles: Sendable {
         var readers: [GroupID: @Sendable (SnapshotExchange.Source) -> Void] = [:]
     }
 
-    private let damages: DamageWatch
+    private let damages: DamageMonitor
     private let state: Mutex<State>
 
     /// - Parameter sources: by group, as they were opened.
-    init(_ sources: [GroupID: SnapshotExchange.Source], damages: DamageWatch) {
+    init(_ sources: [GroupID: SnapshotExchange.Source], damages: DamageMonitor) {
         state = Mutex(State(sources: sources))
         self.damages = damages
     }

@@ -83,7 +83,7 @@ final class GroupLoop: @unchecked Sendable {
     private var given = 0
     /// How far the state was saved when it last gave its caches back.
     private var releasedAt: LogIndex?
-    private var unloading = UnloadPace()
+    private var unloading = UnloadSchedule()
     private var historyMark = HistoryMark()
 
     private var replica: Replica { host.replica }
@@ -432,7 +432,7 @@ final class GroupLoop: @unchecked Sendable {
                 runner.vitals.leaderChanges.wrappingAdd(1, ordering: .relaxed)
             }
             lastLeader = leader ?? lastLeader
-            runner.see(own: GroupSight(leader: leader, members: members))
+            runner.see(own: GroupTopology(leader: leader, members: members))
         }
         if wasAsleep != replica.isGroupAsleep {
             wasAsleep = replica.isGroupAsleep

@@ -13,17 +13,17 @@ package final class GroupRunner: Sendable {
     package let group: GroupID
     let mailbox: GroupMailbox
     /// Where those wait who want something of the group.
-    package let requests: RequestDesk
+    package let requests: RequestDispatcher
     /// Shows the state to whoever compares it with others'.
-    let comparison = ComparisonDesk()
+    let comparison = ComparisonResponder()
     /// What the group's leaders have let this node know.
-    let signs = LeaderSigns()
+    let signs = LeaderContact()
     package let vitals = GroupVitals()
     package let view = Mutex(GroupView())
     /// Nil without a replica, and for a group without instances.
     let readers = Mutex<GroupReaders?>(nil)
     /// What the replica knows, and what counts instead for a group that is served by other nodes.
-    private let sights = Mutex<(own: GroupSight, elsewhere: GroupSight?)>((GroupSight(), nil))
+    private let sights = Mutex<(own: GroupTopology, elsewhere: GroupTopology?)>((GroupTopology(), nil))
     /// The log is needed from here on for the history; all of it is free for a group without one.
     let historyIndex = Mutex<LogIndex>(.max)
     /// What backups still need of the log.
@@ -33,7 +33,7 @@ package final class GroupRunner: Sendable {
     /// Instances that ended lately, on their way to the history.
     let ended = EndedQueue()
     /// Where rows are asked for that are in memory alone.
-    let glances: GlanceDesk
+    let glances: UnsavedRowsQueue
     /// Finished instances that the history of a generation of the state has, and how far it was then.
     private let archived = Mutex<[(generation: UInt64, keys: [Key], step: Int64)]>([])
     /// Whether somebody has read what is saved without asking for more.
@@ -51,15 +51,15 @@ package final class GroupRunner: Sendable {
         self.clock = clock
         self.logger = logger
         mailbox = GroupMailbox(group: group)
-        glances = GlanceDesk(mailbox: mailbox, clock: clock)
-        requests = RequestDesk(node: node, group: group, mailbox: mailbox, link: link, clock: clock)
+        glances = UnsavedRowsQueue(mailbox: mailbox, clock: clock)
+        requests = RequestDispatcher(node: node, group: group, mailbox: mailbox, link: link, clock: clock)
     }
 
     /// Whether a replica runs here.
     package var isHosted: Bool { isStarted.load(ordering: .relaxed) }
     /// Whether requests go by what other nodes report, and queries to them.
     package var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
-    package var sight: GroupSight { sights.withLock { $0.elsewhere ?? $0.own } }
+    package var sight: GroupTopology { sights.withLock { $0.elsewhere ?? $0.own } }
 
     /// Nil without a replica, and for a group without instances.
     var history: HistoryRunner? { readers.withLock { $0?.history } }
@@ -70,10 +70,10 @@ package final class GroupRunner: Sendable {
     /// Reads this node's saved state and history. Nil without a replica, and for a group without instances.
     package var readerPool: ReaderPool? { readers.withLock { $0?.pool } }
 
-    func see(own sight: GroupSight) { see { $0.own = sight } }
-    func see(elsewhere sight: GroupSight?) { see { $0.elsewhere = sight } }
+    func see(own sight: GroupTopology) { see { $0.own = sight } }
+    func see(elsewhere sight: GroupTopology?) { see { $0.elsewhere = sight } }
 
-    private func see(_ change: (inout (own: GroupSight, elsewhere: GroupSight?)) -> Void) {
+    private func see(_ change: (inout (own: GroupTopology, elsewhere: GroupTopology?)) -> Void) {
         sights.withLock { sights in
             let before = sights.elsewhere ?? sights.own
             change(&sights)
@@ -192,7 +192,7 @@ package final class GroupRunner: Sendable {
         view.withLock { $0 = GroupView(trouble: $0.trouble) }
         dropFetchedState()
         _ = ended.take(generation: .max)
-        see(own: GroupSight())
+        see(own: GroupTopology())
         requests.tell(.asleep(false))
         requests.tell(.leadershipEnded)
     }

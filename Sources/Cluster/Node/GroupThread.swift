@@ -10,7 +10,7 @@ final class GroupThread: GroupWaker {
     private typealias Departure = (group: GroupID, isDone: DispatchSemaphore)
 
     /// What others have for the thread.
-    private struct News {
+    private struct ThreadInbox {
         var woken: [GroupID] = []
         /// New ones, and those that are back from something that took long.
         var arriving: [GroupLoop] = []
@@ -23,7 +23,7 @@ final class GroupThread: GroupWaker {
 
     private let name: String
     private let clock: NodeClock
-    private let news = Mutex(News())
+    private let news = Mutex(ThreadInbox())
     /// Groups that were added and have not left.
     private let groupCount = Atomic<Int>(0)
     private let condition = MonotonicCondition()
@@ -55,7 +55,7 @@ final class GroupThread: GroupWaker {
 
     func wake(_ groups: [GroupID]) { tell { $0.woken += groups } }
 
-    private func tell(_ change: (inout News) -> Void) {
+    private func tell(_ change: (inout ThreadInbox) -> Void) {
         condition.lock()
         news.withLock { change(&$0) }
         condition.unlock()
@@ -96,8 +96,8 @@ final class GroupThread: GroupWaker {
             let wait = clock.seconds(until: min(deadline, now + Self.longestSleep))
             if !condition.wait(until: MonotonicCondition.deadline(after: wait)) { break }
         }
-        let taken = news.withLock { news -> News in
-            defer { news = News() }
+        let taken = news.withLock { news -> ThreadInbox in
+            defer { news = ThreadInbox() }
             return news
         }
         condition.unlock()

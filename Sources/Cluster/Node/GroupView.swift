@@ -62,7 +62,7 @@ package struct GroupView: Sendable {
 }
 
 /// Who leads a group and who is in it, as far as this node knows: where its requests go.
-package struct GroupSight: Equatable, Sendable {
+package struct GroupTopology: Equatable, Sendable {
     var leader: NodeID?
     package var members = ClusterConfiguration()
 }

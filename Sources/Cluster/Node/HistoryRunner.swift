@@ -48,7 +48,7 @@ final class HistoryRunner: Sendable {
     private let runner: GroupRunner
     private let log: any DurableLog
     private let clock: NodeClock
-    private let damages: DamageWatch
+    private let damages: DamageMonitor
     private let logger: Logger
     private let state: Mutex<State>
     private let queue: DispatchQueue
@@ -61,7 +61,7 @@ final class HistoryRunner: Sendable {
         _ log: any DurableLog,
         queue: DispatchQueue,
         clock: NodeClock,
-        _ damages: DamageWatch,
+        _ damages: DamageMonitor,
         logger: Logger
     ) {
         state = Mutex(State(generation: generation))

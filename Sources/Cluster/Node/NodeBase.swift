@@ -19,8 +19,8 @@ struct NodeBase: Sendable {
     let reports: ReportExchange?
     let log: any DurableLog
     let crashFile: CrashFile
-    let blame: CrashBlame
-    let damages: DamageWatch
+    let blame: CrashTracker
+    let damages: DamageMonitor
     /// For what reads states and blocks.
     let queryThreads = NIOThreadPool(numberOfThreads: 4)
     let logger: Logger
@@ -59,15 +59,15 @@ struct NodeBase: Sendable {
         reports = link.map { ReportExchange(groups: groups, link: $0, clock: clock) }
         self.crashFile = crashFile
         self.logger = logger
-        blame = CrashBlame(file: crashFile) { groups.post($0, $1) }
-        damages = DamageWatch(logger: logger) { groups.post($0, .damageFound($1)) }
+        blame = CrashTracker(file: crashFile) { groups.post($0, $1) }
+        damages = DamageMonitor(logger: logger) { groups.post($0, .damageFound($1)) }
         log = try Self.openLog(folder, onFailure: configuration.onFailure)
     }
 
     var node: NodeID { NodeID(folder.identity.nodeID) }
 
     /// Nil for a node that is alone.
-    var briefing: LeaderBriefing? { link.map { LeaderBriefing(groups: groups, link: $0, clock: clock) } }
+    var briefing: LeaderCatchUp? { link.map { LeaderCatchUp(groups: groups, link: $0, clock: clock) } }
 
     var comparisonAnswers: ComparisonAnswers {
         ComparisonAnswers(groups: groups, threads: queryThreads, clock: clock)

@@ -18,11 +18,11 @@ struct NodeParts: Sendable {
     let cluster: ClusterParts?
     let ticker: RequestTicker
     /// Nil for a node that is alone.
-    private let placement: PlacementWatch?
+    private let placement: PlacementController?
     let context: NodeContext
     let services: [any NodeService]
     let scan: FileScan
-    private let hostWatch: HostWatch
+    private let hostWatch: HostMonitor
 
     /// Opens everything and starts all threads. When this fails nothing holds the folder any more: whoever calls may
     /// have the state repaired.
@@ -30,7 +30,7 @@ struct NodeParts: Sendable {
         let settings = try ClusterSettings.load(folder: configuration.dataFolder)
         let base = try NodeBase(configuration, settings, logger: logger)
         let ticker = RequestTicker(runners: base.groups.inUse, reports: base.reports, link: base.link)
-        let undo = StartUndo(ticker, base.groups.possible.reversed(), base.log)
+        let undo = StartupRollback(ticker, base.groups.possible.reversed(), base.log)
         try self.init(base, settings, ticker, undo)
         try begin(undo)
         undo.keep()
@@ -40,7 +40,7 @@ struct NodeParts: Sendable {
         _ base: NodeBase,
         _ settings: ClusterSettings?,
         _ ticker: RequestTicker,
-        _ undo: StartUndo
+        _ undo: StartupRollback
     ) throws {
         let (folder, groups, logger) = (base.folder, base.groups, base.logger)
         let starter = Self.starter(base, settings)
@@ -55,9 +55,9 @@ struct NodeParts: Sendable {
         let opened = try mapGroups(runners) { try starter.open($0.group, hasHistory: $0.group != EngineGroups.cluster) }
         let sources = opened.map { ($0.group, $0.source) }
         let files = GroupFiles(Dictionary(uniqueKeysWithValues: sources), damages: base.damages)
-        let right = LeadershipRight(runners: groups.possible, isClockKnown: settings == nil)
+        let right = LeadershipGate(runners: groups.possible, isClockKnown: settings == nil)
         let ahead = base.configuration.clockAhead
-        let timeWatch = TimeWatch(clock: base.clock, allowed: ahead, runners: groups.possible, logger: logger)
+        let timeWatch = TimeCheck(clock: base.clock, allowed: ahead, runners: groups.possible, logger: logger)
         let context = NodeContext(
             commands: NodeCommands(
                 groups: groups,
@@ -88,14 +88,14 @@ struct NodeParts: Sendable {
         self.context = context
         self.services = services
         // Only now: on a first start, noting the log replaces the identity file that this watches.
-        hostWatch = HostWatch(
+        hostWatch = HostMonitor(
             place: folder.place,
-            space: SpaceWatch(folder: folder, runners: groups.possible, right: right, logger: logger),
+            space: DiskSpaceMonitor(folder: folder, runners: groups.possible, right: right, logger: logger),
             time: timeWatch,
             onLoss: base.configuration.onFailure
         )
         placement = cluster.map {
-            PlacementWatch(base, keeper: ReplicaKeeper(base, starter, files, $0, connections, right))
+            PlacementController(base, keeper: ReplicaLifecycle(base, starter, files, $0, connections, right))
         }
         undo.add { for runner in runners { runner.stopReaders() } }
         try mapGroups(replicas.filter { $0.1.source.history != nil }) {
@@ -121,7 +121,7 @@ struct NodeParts: Sendable {
     }
 
     /// Once everything is open.
-    private func begin(_ undo: StartUndo) throws {
+    private func begin(_ undo: StartupRollback) throws {
         hostWatch.start()
         cluster?.health.start()
         undo.add { [hostWatch, cluster] in
@@ -161,7 +161,7 @@ struct NodeParts: Sendable {
     private static func connections(
         _ base: NodeBase,
         _ cluster: ClusterParts?,
-        _ right: LeadershipRight,
+        _ right: LeadershipGate,
         _ services: [any NodeService]
     ) -> GroupConnections {
         GroupConnections(

@@ -72,7 +72,7 @@ package struct GroupStatus: Sendable, Hashable {
 }
 
 /// Why a group's log should be cut though entries are kept for followers that lag.
-package struct LogBurden: Hashable, Sendable {
+package struct LogPressure: Hashable, Sendable {
     /// The last entry behind which the others take at most the bytes that were asked about; zero if all of them do.
     package var heaviest: LogIndex
     /// The last entry known that cannot be read; zero if there is none.
@@ -112,7 +112,7 @@ package protocol DurableLog: AnyObject, Sendable {
     ) throws -> [LogEntry]
 
     /// Costs no access to the disk.
-    func burden(of group: GroupID, maxBytes: Int) throws -> LogBurden
+    func burden(of group: GroupID, maxBytes: Int) throws -> LogPressure
 
     /// Makes the writes durable, together or not at all. At most one write a group.
     func append(_ writes: [LogWrite]) throws

@@ -112,7 +112,7 @@ extension SegmentRaftLog {
     @discardableResult
     private func flush() -> [PendingWork] {
         self.gathering.wait { self.queued.load(ordering: .relaxed) }
-        let start = Gathering.now()
+        let start = WriteCoalescing.now()
         let (batch, failure) = self.lock.withLock {
             let batch = self.turns.drain(maxBytes: Self.transactionBytesLimit)
             self.queued.store(self.turns.queue.count, ordering: .relaxed)
@@ -128,7 +128,7 @@ extension SegmentRaftLog {
         self.gathering.note(
             batch: batch.count,
             queued: self.queued.load(ordering: .relaxed),
-            nanoseconds: Gathering.now() - start
+            nanoseconds: WriteCoalescing.now() - start
         )
         // Nothing may be written behind something that has failed.
         let isMaintenanceDue =

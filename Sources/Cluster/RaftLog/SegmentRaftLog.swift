@@ -33,7 +33,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
     /// The number of transactions so far, each with one sync.
     var flushes = 0
     /// Touched with the turn only.
-    var gathering = Gathering()
+    var gathering = WriteCoalescing()
     /// The length of the queue, to be looked at without the lock.
     let queued = Atomic<Int>(0)
 
@@ -165,12 +165,12 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
         }
     }
 
-    package func burden(of group: GroupID, maxBytes: Int) throws -> LogBurden {
+    package func burden(of group: GroupID, maxBytes: Int) throws -> LogPressure {
         let store = try self.lock.withLock {
             try self.checkUsable()
             return self.store
         }
-        return store?.burden(of: group, maxBytes: maxBytes) ?? LogBurden(heaviest: .zero, damaged: .zero)
+        return store?.burden(of: group, maxBytes: maxBytes) ?? LogPressure(heaviest: .zero, damaged: .zero)
     }
 
     package func verify(_ group: GroupID) throws {

@@ -23,7 +23,7 @@ struct CommittedEntry {
 /// How committed entries reach the state.
 extension Replica {
     /// What entries lead to beside their effects in the state.
-    private struct AppliedNews {
+    private struct ApplyEffects {
         var notices: [MachineNotice] = []
         var checks: [StateCheck] = []
     }
@@ -218,7 +218,7 @@ extension Replica {
 
     /// Applies entries up to the first that cannot be.
     private func applyAll(_ entries: [CommittedEntry]) throws {
-        var news = AppliedNews()
+        var news = ApplyEffects()
         var count = 0
         var failure: (any Error)?
         do {
@@ -281,7 +281,7 @@ extension Replica {
     }
 
     /// Applies an entry as a whole, or fails.
-    private func applyForeign(_ committed: CommittedEntry, _ news: inout AppliedNews) throws {
+    private func applyForeign(_ committed: CommittedEntry, _ news: inout ApplyEffects) throws {
         let entry = committed.entry
         var (reached, counted, found) = (position, statistics, news)
         reached.appliedIndex = entry.index

@@ -21,7 +21,7 @@ package final class ComparedState {
     private var scans: [Scan]
     private var current: (scan: Scan, statement: Statement)?
     private var rowsRead: UInt64 = 0
-    private var ranges: [String: [PartSum]] = [:]
+    private var ranges: [String: [PartChecksum]] = [:]
     private var ended = ContentHash()
     private var listing: Listing?
 
@@ -45,7 +45,7 @@ package final class ComparedState {
         var ranges: Set<UInt16>
         var limit: Int
         var statement: Statement
-        var rows: [RowSum] = []
+        var rows: [RowChecksum] = []
         var isComplete = true
         var isFinished = false
     }
@@ -127,7 +127,7 @@ package final class ComparedState {
             case .rows(let table):
                 var parts =
                     ranges.removeValue(forKey: table.name)
-                    ?? Array(repeating: PartSum(), count: Int(ComparedState.rangeCount))
+                    ?? Array(repeating: PartChecksum(), count: Int(ComparedState.rangeCount))
                 isAtEnd = try look(statement) { statement in
                     let place = Int(ComparedState.range(statement, table))
                     parts[place].rows += 1
@@ -175,17 +175,17 @@ package final class ComparedState {
         UInt16(statement.hash(of: table.layout.keyColumns).first % rangeCount)
     }
 
-    private var sums: StateSums {
+    private var sums: StateChecksums {
         var all = ended + stored.movedOut
         let parts = tables.map { table in
-            let whole = (ranges[table.name] ?? []).reduce(into: PartSum()) { whole, part in
+            let whole = (ranges[table.name] ?? []).reduce(into: PartChecksum()) { whole, part in
                 whole.rows += part.rows
                 whole.sum = whole.sum.adding(part.sum.content)
             }
             all = all + whole.sum.content
-            return StateSums.Table(name: table.name, part: whole)
+            return StateChecksums.Table(name: table.name, part: whole)
         }
-        return StateSums(
+        return StateChecksums(
             index: index,
             isKept: all == stored.rows + stored.movedOut,
             ended: StateDigest().adding(ended + stored.movedOut),
@@ -216,7 +216,7 @@ package final class ComparedState {
                     return
                 }
                 let key = RowKey(table.layout.keyColumns.map { ComparedState.value(statement, $0) })
-                listing.rows.append(RowSum(key: key, sum: StateDigest().adding(statement.rowHash(table.layout))))
+                listing.rows.append(RowChecksum(key: key, sum: StateDigest().adding(statement.rowHash(table.layout))))
             }
             if isAtEnd || !listing.isComplete {
                 listing.statement.reset()

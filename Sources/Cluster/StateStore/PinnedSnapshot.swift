@@ -120,12 +120,12 @@ package final class PinnedSnapshot: @unchecked Sendable {
 private struct PinnedDatabase {
     let connection: Database
     /// Nil if the file alone does not hold what the transaction sees.
-    private let still: StillCopy?
+    private let still: DatabaseFileCopy?
     private let vfs: String?
 
     init(path: String, vfs: String?, openReader: () throws -> Database) throws {
         self.vfs = vfs
-        still = vfs == nil ? try StillCopy(path: path) : nil
+        still = vfs == nil ? try DatabaseFileCopy(path: path) : nil
         connection = try still?.connection ?? openReader()
         guard still == nil else { return }
         try connection.begin(.deferred)

@@ -158,7 +158,7 @@ extension RecordTable {
             isKeyOpen ? .many : indexes[position].order.openPart(behind: scan.prefix.count)
         // A bound leaves out rows that have nothing there, which others want.
         if case .integer(let column) = openPart, scan.through != nil, columns[column].isOptional { openPart = .many }
-        var passed = PassedRows(passedRows, request, openPart, isCounted: frozen == nil)
+        var passed = SkippedRows(passedRows, request, openPart, isCounted: frozen == nil)
         var parts = [request]
         if let place = passed.place {
             parts = request.rest(behind: place, hasKeyLeft: sql.followsPrefix(scan.index).contains(true))
@@ -301,8 +301,8 @@ extension RecordTable {
 }
 
 /// The rows at the beginning of a scan that it passes over.
-private struct PassedRows<Element: Record> {
-    private(set) var place: PassedPlace<Element>?
+private struct SkippedRows<Element: Record> {
+    private(set) var place: SkippedPlace<Element>?
     private(set) var hasGrown = false
     private var openColumn: Int32?
     private var isAtBegin: Bool
@@ -310,7 +310,7 @@ private struct PassedRows<Element: Record> {
 
     /// - Parameter isCounted: whether a save would spare others to pass over them.
     init(
-        _ known: [ScanRequest<Element>: PassedPlace<Element>],
+        _ known: [ScanRequest<Element>: SkippedPlace<Element>],
         _ request: ScanRequest<Element>,
         _ openPart: IndexOrder.OpenPart,
         isCounted: Bool
@@ -331,7 +331,7 @@ private struct PassedRows<Element: Record> {
     mutating func note(_ id: Element.ID, _ reader: RowReader, in changes: OpenChanges) {
         if let openColumn, isAtBegin, reader.isNull(at: openColumn) { isAtBegin = false }
         if isAtBegin {
-            place = PassedPlace(id: id, value: openColumn.map { reader.int64(at: $0) })
+            place = SkippedPlace(id: id, value: openColumn.map { reader.int64(at: $0) })
             hasGrown = true
         } else if isCounted {
             changes.passedRows += 1

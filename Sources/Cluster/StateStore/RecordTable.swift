@@ -89,9 +89,9 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     @exclusivity(unchecked) var indexedColumns: UInt64 = 0
     private let hasUniqueIndex: Bool
     /// A row before a change and after it, and one that a scan looks at.
-    @exclusivity(unchecked) private var before: RowLook
-    @exclusivity(unchecked) private var after: RowLook
-    @exclusivity(unchecked) var scanned: RowLook
+    @exclusivity(unchecked) private var before: RowInspector
+    @exclusivity(unchecked) private var after: RowInspector
+    @exclusivity(unchecked) var scanned: RowInspector
 
     /// Rows as SQLite has them.
     @exclusivity(unchecked) var recent = RowCache<Element>()
@@ -102,7 +102,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     /// Reads a row and those behind it.
     @exclusivity(unchecked) private(set) var following: LazyStatement
     /// Rows that stand side by side in an index, read together.
-    @exclusivity(unchecked) var stretches = RowStretches<Element>()
+    @exclusivity(unchecked) var stretches = RowRanges<Element>()
     /// Where the last scan of an instance's rows began that SQLite had to answer.
     @exclusivity(unchecked) var lastScope: (index: Int, instance: Int64, scope: Int64)?
     /// The ids of SQLite's rows, and perhaps some more, for a table whose rows have no row id; nil if they are too many
@@ -116,7 +116,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     @exclusivity(unchecked) var knownScans: [ScanRequest<Element>: KnownScan<Element>] = [:]
     /// Up to where a scan has to pass over SQLite's first rows, since they are in memory. They stay there until
     /// something is stored, so nobody looks at them a second time.
-    @exclusivity(unchecked) var passedRows: [ScanRequest<Element>: PassedPlace<Element>] = [:]
+    @exclusivity(unchecked) var passedRows: [ScanRequest<Element>: SkippedPlace<Element>] = [:]
 
     init(
         _ database: Database,
@@ -137,7 +137,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         self.writingDatabase = writer
         self.hasUniqueIndex = Element.table.indexes.contains(where: \.isUnique)
         // They share their memory until they are used.
-        let look = RowLook(columns: columns.count)
+        let look = RowInspector(columns: columns.count)
         self.before = look
         self.after = look
         self.scanned = look

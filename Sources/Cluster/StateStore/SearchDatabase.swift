@@ -12,7 +12,7 @@ final class SearchDatabase {
         var lastUse: UInt64
     }
 
-    private struct KnownAnswers {
+    private struct CachedResults {
         /// SQLite's `data_version`.
         let version: Int64?
         /// Each with the limit at which counting would have stopped.
@@ -39,7 +39,7 @@ final class SearchDatabase {
     private var statements: [String: CachedStatement] = [:]
     private var uses: UInt64 = 0
     /// Answers that stay right until somebody commits to the database.
-    private var known = KnownAnswers(version: nil)
+    private var known = CachedResults(version: nil)
     private var containsStatement: Statement?
     private var lastContained: (key: Int64, isContained: Bool)?
 
@@ -67,7 +67,7 @@ final class SearchDatabase {
         if let overlay { try overlay.beginReading() } else { try self.database.begin(.deferred) }
         // The transaction takes its view of the database with its first read.
         let version = try self.query("PRAGMA data_version", []) { try $0.step() ? $0.int64(0) : nil }
-        if version == nil || version != self.known.version { self.known = KnownAnswers(version: version) }
+        if version == nil || version != self.known.version { self.known = CachedResults(version: version) }
     }
 
     /// Ends the snapshot if there is one.

@@ -18,7 +18,7 @@ package struct SnapshotFile: Hashable, Sendable {
 
     /// Describes a file that is at hand as a whole.
     package init(name: String, contents: [UInt8]) {
-        var sum = SnapshotFileSum()
+        var sum = SnapshotFileHasher()
         contents.withUnsafeBytes { sum.add($0) }
         self = sum.file(name)
     }
@@ -26,7 +26,7 @@ package struct SnapshotFile: Hashable, Sendable {
     /// Reads a file of a folder of the operating system.
     /// - Throws: `FolderError`, what `pace` throws.
     package init(name: String, in folder: String, pace: SnapshotMaker.Pace = { _ in }) throws {
-        var sum = SnapshotFileSum()
+        var sum = SnapshotFileHasher()
         try Folder.read("\(folder)/\(name)") { piece in
             sum.add(piece)
             try pace(piece.count)
@@ -46,7 +46,7 @@ package struct SnapshotFile: Hashable, Sendable {
 }
 
 /// Sums up a file of a snapshot while its bytes pass by, in order.
-package struct SnapshotFileSum: Sendable {
+package struct SnapshotFileHasher: Sendable {
     private static let seed: UInt64 = 0x5468_536E
 
     private var hasher = ContentHasher(seed: Self.seed)

@@ -5,7 +5,7 @@ extension StateReader {
     /// Of the rows of a page that must not be cut short.
     private static let pageByteLimit = 128 << 20
 
-    private struct TooHeavy: Error {
+    private struct PageTooLarge: Error {
         /// How many rows were read before the limit was passed.
         let count: Int
     }
@@ -23,10 +23,10 @@ extension StateReader {
                 let limit = count == 1 ? .max : min(query.byteLimit ?? .max, Self.pageByteLimit)
                 let rows = try self.rows(Array(entries.prefix(count)), query.table, sources, unsaved, byteLimit: limit)
                 return (rows, count < entries.count)
-            } catch let heavy as TooHeavy where query.byteLimit != nil {
+            } catch let heavy as PageTooLarge where query.byteLimit != nil {
                 // Rows are not read in their order, so those that fitted need not be the first ones.
                 count = max(1, count == entries.count ? heavy.count : min(heavy.count, count / 2))
-            } catch is TooHeavy {
+            } catch is PageTooLarge {
                 // A shorter page would be taken for the last one.
                 throw SearchError.invalid(
                     "Expected a page of at most \(Self.pageByteLimit >> 20) MiB, but these \(entries.count) rows have "
@@ -49,7 +49,7 @@ extension StateReader {
         var (bytes, count) = (0, 0)
         func weigh(_ row: ViewRow) throws {
             bytes += row.bytes
-            guard bytes <= byteLimit else { throw TooHeavy(count: count) }
+            guard bytes <= byteLimit else { throw PageTooLarge(count: count) }
             count += 1
         }
         for (position, entry) in entries.enumerated() {

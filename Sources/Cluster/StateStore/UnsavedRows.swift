@@ -14,7 +14,7 @@ package struct UnsavedRows: Sendable {
 }
 
 /// What is known of the rows that pass the filter of a search.
-enum PassingRows {
+enum MatchingRows {
     /// All of them were copied.
     case copied
     /// Only those up to the end of the page were.
@@ -29,7 +29,7 @@ protocol DifferingTable: Sendable {
     var hidden: [Key] { get }
     /// By place: whether a row may have been saved before.
     var isSaved: [Bool] { get }
-    var passing: PassingRows { get }
+    var passing: MatchingRows { get }
 
     /// Visits every row with the values of some columns.
     ///
@@ -50,7 +50,7 @@ final class DifferingRows<Element: Record>: DifferingTable {
     private let all: [CommittedPlace]
     let hidden: [Key]
     let isSaved: [Bool]
-    let passing: PassingRows
+    let passing: MatchingRows
     /// They never change. But fields can only be visited as if they might, and to copy each row for that takes longer
     /// than the visit.
     private let rows: Mutex<[Element]>
@@ -61,7 +61,7 @@ final class DifferingRows<Element: Record>: DifferingTable {
         _ rows: consuming [Element],
         _ chosen: [CommittedPlace],
         of all: CommittedPlaces,
-        passing: PassingRows
+        passing: MatchingRows
     ) {
         (self.layout, self.hidden, self.passing) = (layout, all.hidden, passing)
         (self.keys, self.isSaved, self.all) = (chosen.map(\.key), chosen.map(\.isSaved), all.places)
@@ -76,7 +76,7 @@ final class DifferingRows<Element: Record>: DifferingTable {
 
     @_specialize(where Element == ProcessInstanceRecord)
     func visit(_ wanted: UInt64, _ take: (Int, [IndexValue?]) -> Void) {
-        var look = RowLook(columns: layout.count)
+        var look = RowInspector(columns: layout.count)
         rows.withLock { rows in
             for place in rows.indices {
                 look.begin(wanted)
@@ -157,14 +157,14 @@ extension RecordTable {
             case .former: formers[found.place].flatMap { $0 }
             }
         }
-        var (chosen, passing) = (all.places, PassingRows.copied)
+        var (chosen, passing) = (all.places, MatchingRows.copied)
         switch choice {
         case .all, .row: break
         case .rows(let keys):
             let wanted = Set(keys)
             chosen = wanted.isEmpty ? [] : chosen.filter { wanted.contains($0.key) }
         case .page(let selection):
-            var (ranking, look) = (UnsavedSelection.Ranking(selection), RowLook(columns: columns.count))
+            var (ranking, look) = (UnsavedSelection.Ranking(selection), RowInspector(columns: columns.count))
             for (position, found) in all.places.enumerated() where ranking.needs(found.key) {
                 look.begin(selection.wanted)
                 if found.layer == .changed {

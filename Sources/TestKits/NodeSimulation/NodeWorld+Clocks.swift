@@ -12,7 +12,7 @@ extension NodeWorld {
     /// A node begins without knowing whether its clock is right. With the planted mistake nobody ever compares any.
     func beginClocks(_ host: SimulatedHost) {
         let isAlone = self.options.founders == 1
-        host.right = RightToLead(isClockKnown: isAlone || self.options.has(.wallClockTime))
+        host.right = LeaderEligibility(isClockKnown: isAlone || self.options.has(.wallClockTime))
         for group in host.groups where !host.right.mayLead { self.step(host, group, [.mayLead(false)]) }
         if !self.options.has(.wallClockTime), !isAlone { self.compareClocks(host) }
     }
@@ -39,7 +39,7 @@ extension NodeWorld {
         for group in host.groups { self.gateway.take(.trouble(verdict.trouble), at: host, group) }
     }
 
-    func object(_ objection: RightToLead.Objection, isRaised: Bool, to host: SimulatedHost) {
+    func object(_ objection: LeaderEligibility.Objection, isRaised: Bool, to host: SimulatedHost) {
         guard let mayLead = host.right.set(objection, isRaised: isRaised) else { return }
         for group in host.groups { self.step(host, group, [.mayLead(mayLead)]) }
     }

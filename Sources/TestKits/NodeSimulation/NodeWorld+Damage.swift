@@ -201,7 +201,7 @@ extension NodeWorld {
     }
 
     /// Asks another node. One that has ended refuses the connection; one that is paused or out of reach is silent.
-    private func ask(_ node: NodeID, for wish: StateWish, timeout: Int, _ group: HostedGroup) {
+    private func ask(_ node: NodeID, for wish: StateRequest, timeout: Int, _ group: HostedGroup) {
         let (host, other) = (group.host, self.host(node))
         self.planReplacement(of: group, after: 2 * self.draw(self.options.latency)) { [unowned self] group in
             let isCut = self.isCut(host.id, node) || self.isCut(node, host.id) || self.chance(self.lossChance)
@@ -215,7 +215,7 @@ extension NodeWorld {
         }
     }
 
-    private func answer(_ wish: StateWish, of group: HostedGroup) -> StateAnswer {
+    private func answer(_ wish: StateRequest, of group: HostedGroup) -> StateResponse {
         wish.answer(
             isLeader: group.isLeader,
             isDamaged: group.replica.damage != nil,

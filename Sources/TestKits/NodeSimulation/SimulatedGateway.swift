@@ -177,7 +177,7 @@ final class SimulatedGateway {
     func transferLeadership(_ group: HostedGroup, to target: NodeID?) {
         let deadline = self.world.now + Self.operatorPatience
         let caller = self.enter(.wish(group.host, deadline: deadline))
-        let errand = Errand.transferLeadership(to: target)
+        let errand = LeaderRequest.transferLeadership(to: target)
         let timeout = Int64(Self.operatorPatience)
         self.take(.asked(caller, errand, key: nil, waits: nil, timeout: timeout), at: group.host, group)
     }
@@ -191,7 +191,7 @@ final class SimulatedGateway {
     /// An errand of another node has arrived.
     ///
     /// - Returns: under which number it waits.
-    func receive(_ errand: ForwardedErrand, _ journey: Journey, _ group: HostedGroup) -> Requests.Caller {
+    func receive(_ errand: ForwardedLeaderRequest, _ journey: Journey, _ group: HostedGroup) -> Requests.Caller {
         let caller = self.enter(.peer(journey))
         self.take(.forwarded(caller, errand), at: journey.target, group)
         return caller

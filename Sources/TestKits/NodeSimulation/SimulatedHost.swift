@@ -69,7 +69,7 @@ final class SimulatedHost {
     /// What its crash file ever held.
     private var allCrashes: [CrashSubject: Int] = [:]
     /// What speaks against this node as leader.
-    var right = RightToLead(isClockKnown: true)
+    var right = LeaderEligibility(isClockKnown: true)
     /// Which other nodes it hears; nil where no group sleeps.
     var presence: NodePresence?
     /// How far the clock is from true time in milliseconds, and how much too fast in millionths.

@@ -63,7 +63,7 @@ final class SimulatedJourneys {
         return reached
     }
 
-    func begin(_ journey: Journey, _ errand: ForwardedErrand) {
+    func begin(_ journey: Journey, _ errand: ForwardedLeaderRequest) {
         self.journeys[journey.caller] = journey
         let (origin, target) = (journey.origin.id, journey.target.id)
         let hasConnection = journey.target.isUp && !self.world.isCut(origin, target)
@@ -92,7 +92,7 @@ final class SimulatedJourneys {
         self.end(journey, .unknown(reason: "the connection ended"))
     }
 
-    private func arrive(_ journey: Journey, _ errand: ForwardedErrand) {
+    private func arrive(_ journey: Journey, _ errand: ForwardedLeaderRequest) {
         guard journey.isTargetAlive, let group = journey.target.group(journey.group) else { return }
         let guest = self.gateway.receive(errand, journey, group)
         journey.guest = guest

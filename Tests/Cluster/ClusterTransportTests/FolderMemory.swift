@@ -3,7 +3,7 @@ import Identifiers
 import Synchronization
 
 /// Remembers the folders of nodes, or nothing at all.
-final class FolderMemory: DirectoryMemory {
+final class FolderMemory: DirectoryRegistry {
     private let folders: Mutex<[NodeID: String]>
     private let isForgetful: Bool
 

@@ -18,8 +18,8 @@ private struct FakeMember {
         StateDigest(high: text.utf8.reduce(5_381) { $0 &* 33 &+ UInt64($1) }, low: UInt64(text.utf8.count))
     }
 
-    private func sum(_ table: String, _ range: Int64?) -> PartSum {
-        (rows[table] ?? [:]).filter { range == nil || $0.key % 4 == range }.reduce(into: PartSum()) { part, row in
+    private func sum(_ table: String, _ range: Int64?) -> PartChecksum {
+        (rows[table] ?? [:]).filter { range == nil || $0.key % 4 == range }.reduce(into: PartChecksum()) { part, row in
             let hash = Self.hash("\(row.key)=\(row.value)")
             part.rows += 1
             part.sum = StateDigest(high: part.sum.high &+ hash.high, low: part.sum.low &+ hash.low)
@@ -36,13 +36,13 @@ private struct FakeMember {
             }
             guard let index = indexes.first else { return .waiting }
             if indexes.count > 1 { indexes.removeFirst() }
-            let tables = rows.keys.sorted().map { StateSums.Table(name: $0, part: sum($0, nil)) }
-            return .sums(StateSums(index: index, isKept: isKept, ended: Self.hash(ended), tables: tables))
+            let tables = rows.keys.sorted().map { StateChecksums.Table(name: $0, part: sum($0, nil)) }
+            return .sums(StateChecksums(index: index, isKept: isKept, ended: Self.hash(ended), tables: tables))
         case .ranges(let table): return .ranges((0..<4).map { sum(table, $0) })
         case .rows(let table, let ranges, let limit):
             let found = (rows[table] ?? [:]).filter { ranges.contains(UInt16($0.key % 4)) }.sorted { $0.key < $1.key }
             let sums = found.prefix(limit).map {
-                RowSum(key: RowKey([.integer($0.key)]), sum: Self.hash("\($0.key)=\($0.value)"))
+                RowChecksum(key: RowKey([.integer($0.key)]), sum: Self.hash("\($0.key)=\($0.value)"))
             }
             return .rows(sums, isComplete: found.count <= limit)
         case .values(let table, let keys):
@@ -225,9 +225,16 @@ private struct FakeMember {
         ]
         let digest = StateDigest(high: 1, low: .max)
         let answers: [ComparisonAnswer] = [
-            .taken, .waiting, .reading(rows: 7), .ranges([PartSum(rows: 3, sum: digest)]), .failed("no"),
-            .sums(StateSums(index: 4, isKept: false, ended: digest, tables: [.init(name: "job", part: PartSum())])),
-            .rows([RowSum(key: RowKey([.integer(1)]), sum: digest)], isComplete: false),
+            .taken, .waiting, .reading(rows: 7), .ranges([PartChecksum(rows: 3, sum: digest)]), .failed("no"),
+            .sums(
+                StateChecksums(
+                    index: 4,
+                    isKept: false,
+                    ended: digest,
+                    tables: [.init(name: "job", part: PartChecksum())]
+                )
+            ),
+            .rows([RowChecksum(key: RowKey([.integer(1)]), sum: digest)], isComplete: false),
             .values(RowValues(columns: ["a"], rows: [nil, [FieldValue(text: "x", sum: digest)]])),
         ]
         for question in questions { try expectRoundTrip(question) }

@@ -136,7 +136,7 @@ import Testing
         try runs.run()
         let folder = try DataFolder(path: runs.path)
         let reported = Mutex<[ExecutionMark]>([])
-        let blame = CrashBlame(file: try CrashFile(folder: folder)) { group, input in
+        let blame = CrashTracker(file: try CrashFile(folder: folder)) { group, input in
             #expect(group == 1)
             if case .poisoned(let mark, _) = input { reported.withLock { $0.append(mark) } }
         }

@@ -54,8 +54,8 @@ import Testing
 
         deinit { try? FileManager.default.removeItem(atPath: self.path) }
 
-        func scan() -> (FileScan, DamageWatch) {
-            let damages = DamageWatch(logger: Logger(label: "test")) { [self] _, reason in
+        func scan() -> (FileScan, DamageMonitor) {
+            let damages = DamageMonitor(logger: Logger(label: "test")) { [self] _, reason in
                 self.repairs.withLock { $0.append(reason) }
             }
             let scan = FileScan(

@@ -16,7 +16,7 @@ import Testing
         let requests: [ForwardedRequest] = [
             .errand(
                 group: 1,
-                ForwardedErrand(
+                ForwardedLeaderRequest(
                     id: .gateway(gateway, sequence: 9),
                     errand: .command(command),
                     lowestOpen: 8,
@@ -26,20 +26,24 @@ import Testing
             ),
             .errand(
                 group: 0,
-                ForwardedErrand(id: .client(tenantID: "t", key: "k"), errand: .command(command), timeout: 1)
+                ForwardedLeaderRequest(id: .client(tenantID: "t", key: "k"), errand: .command(command), timeout: 1)
             ),
             .schedule(group: 1, .returnJob(Key(4), activation: 3)),
             .errand(
                 group: 1,
-                ForwardedErrand(id: .gateway(gateway, sequence: 1), errand: .changeMembers(.leaveJoint), timeout: 7)
+                ForwardedLeaderRequest(
+                    id: .gateway(gateway, sequence: 1),
+                    errand: .changeMembers(.leaveJoint),
+                    timeout: 7
+                )
             ),
             .errand(
                 group: 1,
-                ForwardedErrand(id: .gateway(gateway, sequence: 2), errand: .chooseState(NodeID(3)), timeout: 7)
+                ForwardedLeaderRequest(id: .gateway(gateway, sequence: 2), errand: .chooseState(NodeID(3)), timeout: 7)
             ),
             .errand(
                 group: 1,
-                ForwardedErrand(
+                ForwardedLeaderRequest(
                     id: .gateway(gateway, sequence: 3),
                     errand: .transferLeadership(to: NodeID(2)),
                     timeout: 7
@@ -47,7 +51,11 @@ import Testing
             ),
             .errand(
                 group: 0,
-                ForwardedErrand(id: .gateway(gateway, sequence: 4), errand: .transferLeadership(to: nil), timeout: 7)
+                ForwardedLeaderRequest(
+                    id: .gateway(gateway, sequence: 4),
+                    errand: .transferLeadership(to: nil),
+                    timeout: 7
+                )
             ),
             .compareState(group: 1, session: .max, .values(table: "job", keys: [RowKey([.integer(7)])])),
             .signOfLife, .wake(group: 3), .snapshotAnnounced(group: 2, draft: [1, 2]),
@@ -66,7 +74,11 @@ import Testing
             let command = Command.publishMessage(
                 .init(name: "go", correlationKey: "c", timeToLiveMilliseconds: 0, variables: variables)
             )
-            let errand = ForwardedErrand(id: .client(tenantID: "t", key: "k"), errand: .command(command), timeout: 1)
+            let errand = ForwardedLeaderRequest(
+                id: .client(tenantID: "t", key: "k"),
+                errand: .command(command),
+                timeout: 1
+            )
             return ForwardedRequest.errand(group: 1, errand).encoded()
         }
         let other = ForwardedRequest.snapshotAnnounced(group: 1, draft: Array(repeating: 7, count: 5_000)).encoded()
@@ -82,7 +94,7 @@ import Testing
             .refused(reason: "a"), .misdirected(reason: "b"), .failed(reason: "c"),
         ]
         let compared = ComparisonAnswer.rows(
-            [RowSum(key: RowKey([.text("k")]), sum: StateDigest(high: 1))],
+            [RowChecksum(key: RowKey([.text("k")]), sum: StateDigest(high: 1))],
             isComplete: true
         )
         #expect(try ForwardedComparison.decode(ForwardedComparison.encode(compared)) == compared)

@@ -21,7 +21,7 @@ import Testing
             history: nil
         )
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        files = GroupFiles([1: source], damages: DamageWatch(logger: logger) { _, _ in })
+        files = GroupFiles([1: source], damages: DamageMonitor(logger: logger) { _, _ in })
     }
 
     /// Whom the files tell, and what of.

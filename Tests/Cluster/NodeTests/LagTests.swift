@@ -31,7 +31,7 @@ private func follower(applied: LogIndex, committed: LogIndex, leader: UInt64? = 
 
 @Suite struct LagTests {
     @Test func `a follower learns how far it is behind from what its leaders say`() {
-        let signs = LeaderSigns()
+        let signs = LeaderContact()
         signs.note(append(50), at: 1_000)
         signs.note(message(.heartbeat(Heartbeat(commit: LogIndex(20)))), at: 1_100)
 
@@ -47,7 +47,7 @@ private func follower(applied: LogIndex, committed: LogIndex, leader: UInt64? = 
     }
 
     @Test func `the answer to a read tells how far the group is, too`() {
-        let signs = LeaderSigns()
+        let signs = LeaderContact()
         signs.note(message(.readIndexResponse(ReadRequestID(3), index: LogIndex(70))), at: 1_000)
         signs.note(message(.readIndexResponse(ReadRequestID(4), index: nil)), at: 1_000)
 
@@ -56,7 +56,7 @@ private func follower(applied: LogIndex, committed: LogIndex, leader: UInt64? = 
     }
 
     @Test func `whoever led before is no sign of life, but what it committed counts`() {
-        let signs = LeaderSigns()
+        let signs = LeaderContact()
         signs.note(append(50, term: 3), at: 1_000)
         signs.note(append(60, term: 2), at: 2_000)
 
@@ -65,7 +65,7 @@ private func follower(applied: LogIndex, committed: LogIndex, leader: UInt64? = 
     }
 
     @Test func `the time that a follower sleeps is no silence of its leader`() {
-        let signs = LeaderSigns()
+        let signs = LeaderContact()
         signs.note(append(50), at: 1_000)
         var view = follower(applied: 50, committed: 50)
 
@@ -77,7 +77,7 @@ private func follower(applied: LogIndex, committed: LogIndex, leader: UInt64? = 
     }
 
     @Test func `a leader and a node that has all are not behind`() {
-        let signs = LeaderSigns()
+        let signs = LeaderContact()
         signs.note(append(50), at: 1_000)
         var leader = follower(applied: 10, committed: 60)
         leader.isLeader = true

@@ -8,7 +8,7 @@ import Testing
 @Suite struct ClusterLimitTests {
     @Test(arguments: [(500, true), (501, false), (-500, true), (-501, false)] as [(Int64, Bool)])
     func `a node may lead with a clock offset of 500 ms and no more`(offset: Int64, agrees: Bool) {
-        var right = RightToLead(isClockKnown: true)
+        var right = LeaderEligibility(isClockKnown: true)
 
         let verdict = right.compareClocks([offset, offset])
 

@@ -25,9 +25,9 @@ import Testing
         #expect(counts == [0, 1, 1, 2])
     }
 
-    private func led(_ groups: [UInt32], lag: UInt64 = 0) -> [LeaderSpread.Led] {
+    private func led(_ groups: [UInt32], lag: UInt64 = 0) -> [LeaderSpread.LedGroup] {
         groups.map { number in
-            LeaderSpread.Led(
+            LeaderSpread.LedGroup(
                 GroupID(number),
                 members: members,
                 commitIndex: 1_000,

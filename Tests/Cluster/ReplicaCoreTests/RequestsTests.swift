@@ -88,7 +88,7 @@ private struct Conversation {
 
 // How things are written.
 extension Conversation {
-    private static func errand(_ words: inout Words) throws -> Errand {
+    private static func errand(_ words: inout Words) throws -> LeaderRequest {
         switch try words.word() {
         case "cancel": .command(.cancelInstance(Key(1)))
         case "activate": .command(.activateJobs(.init(type: "t", worker: "w", timeoutMilliseconds: 1, limit: 1)))
@@ -105,10 +105,10 @@ extension Conversation {
     }
 
     /// An errand of node 2.
-    private static func other(_ number: UInt64, _ words: inout Words) throws -> ForwardedErrand {
+    private static func other(_ number: UInt64, _ words: inout Words) throws -> ForwardedLeaderRequest {
         let errand = try Self.errand(&words)
         let lane = if case .command(let command) = errand { command.lane } else { RequestLane.local }
-        return ForwardedErrand(
+        return ForwardedLeaderRequest(
             id: .gateway(GatewayID(lane, incarnation: 2), sequence: number),
             errand: errand,
             lowestOpen: 1,

@@ -40,7 +40,7 @@ import Testing
 
     @Test func `no snapshot is begun that cannot be new enough`() {
         var isBegun = false
-        let answer = StateWish(atLeast: 9, from: .member).answer(isLeader: true, isDamaged: false, applied: 8) {
+        let answer = StateRequest(atLeast: 9, from: .member).answer(isLeader: true, isDamaged: false, applied: 8) {
             isBegun = true
             return nil
         }
@@ -51,12 +51,12 @@ import Testing
     }
 
     private static func answer(
-        to source: StateWish.Source,
+        to source: StateRequest.Source,
         isLeader: Bool = false,
         isDamaged: Bool = false,
         snapshot: Snapshot? = Snapshot(data: [7])
-    ) -> StateAnswer {
-        StateWish(atLeast: 9, from: source).answer(isLeader: isLeader, isDamaged: isDamaged, applied: 9) { snapshot }
+    ) -> StateResponse {
+        StateRequest(atLeast: 9, from: source).answer(isLeader: isLeader, isDamaged: isDamaged, applied: 9) { snapshot }
     }
 }
 
@@ -80,7 +80,7 @@ private struct Conversation {
         case "turned": return Self.text(replacement.turned(now: now))
         case "offer": return Self.text(replacement.answered(.here([UInt8(try words.number())]), now: now))
         case "answer":
-            let answers: [String: StateAnswer?] = ["not yet": .notYet, "no": .notLeader, "nothing": nil]
+            let answers: [String: StateResponse?] = ["not yet": .notYet, "no": .notLeader, "nothing": nil]
             guard let answer = answers[words.text()] else { throw words.unreadable() }
             return Self.text(replacement.answered(answer, now: now))
         case "failed": return "rest until \(replacement.failed(now: now))"

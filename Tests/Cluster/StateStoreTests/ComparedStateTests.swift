@@ -40,7 +40,7 @@ import Tiers
         throw StateStoreError(.invalidRow, "it has no end")
     }
 
-    private func sums(_ state: ComparedState) throws -> StateSums {
+    private func sums(_ state: ComparedState) throws -> StateChecksums {
         guard case .sums(let sums) = try ask(state, .sums) else { throw StateStoreError(.invalidRow, "no sums") }
         return sums
     }

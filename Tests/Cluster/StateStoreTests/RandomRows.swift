@@ -58,7 +58,7 @@ struct RandomRows<Element: Record>: AnyRandomRows {
     private func scan(_ index: Index, _ random: inout SplitMix64) -> Scan<Element>? {
         let columns = Element.columns
         let order = IndexOrder(index, of: Element.table, columns)
-        var look = RowLook(columns: columns.count)
+        var look = RowInspector(columns: columns.count)
         look.begin(order.columns)
         var sample = make(&random)
         sample.fields(&look)

@@ -361,7 +361,7 @@ private struct World {
         func add<Element: Record>(_ type: Element.Type) throws {
             let layout = try #require(layouts[Element.table.name])
             for var row in try plain.rows(type).scan(limit: .max) {
-                var summer = RowSummer(layout, row.id)
+                var summer = RecordHasher(layout, row.id)
                 row.fields(&summer)
                 sum = sum + summer.finish()
             }

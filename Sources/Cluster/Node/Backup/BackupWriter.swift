@@ -72,7 +72,7 @@ struct BackupWriter: Sendable {
         }
         try await offload { [manifest] in
             if let options { try DataFolder.writeDurably(options.encoded(), to: RecordedOptions.fileName, in: folder) }
-            try FolderSettling.settle(folder)
+            try FolderSync.settle(folder)
             try DataFolder.writeDurably(manifest.encoded(), to: BackupFolder.manifestName, in: folder)
         }
     }

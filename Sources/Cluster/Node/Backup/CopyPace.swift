@@ -36,7 +36,7 @@ package final class CopyPace: Sendable {
         progress(bytes)
         // Nobody reads a backup soon. In the cache it would push out what the node needs, and to get fresh pages for it
         // took more processor time than all the rest of the copy.
-        try FolderSettling.settle(folder, keepsCached: false)
+        try FolderSync.settle(folder, keepsCached: false)
         try data.checkReserve(writingTo: folder)
         try rest(seconds: Double(bytes) / Double(bytesPerSecond) - start.duration(to: .now) / .seconds(1))
         step.withLock { $0 = (0, .now) }

@@ -11,7 +11,7 @@ import StateMachine
 /// What one node asks of another: of the leader of a group, mostly. Times are durations, since clocks differ.
 enum ForwardedRequest: Hashable, Sendable {
     /// Something for the leader; answered with a `ForwardedAnswer`.
-    case errand(group: GroupID, ForwardedErrand)
+    case errand(group: GroupID, ForwardedLeaderRequest)
     /// The leader of the sending group hands something over; not answered with a result.
     case schedule(group: GroupID, InternalCommand)
     /// The caller of an errand has left; not answered with a result.
@@ -26,8 +26,8 @@ enum ForwardedRequest: Hashable, Sendable {
     case snapshotFailed(group: GroupID)
     /// What has ended the process of the sender; answered with the same of the receiver.
     case crashes([CrashRecord])
-    /// A node wants another state in place of its own; answered with a `StateAnswer`.
-    case snapshotWanted(group: GroupID, StateWish)
+    /// A node wants another state in place of its own; answered with a `StateResponse`.
+    case snapshotWanted(group: GroupID, StateRequest)
     /// What the sender says of its state; not answered with a result.
     case stateReported(group: GroupID, StateReport)
     /// The sender compares states; answered with a `ComparisonAnswer`.
@@ -131,7 +131,7 @@ enum ForwardedRequest: Hashable, Sendable {
         }
     }
 
-    private static func write(_ forwarded: ForwardedErrand, _ group: GroupID, to writer: inout ByteWriter) {
+    private static func write(_ forwarded: ForwardedLeaderRequest, _ group: GroupID, to writer: inout ByteWriter) {
         let kind: UInt8 =
             switch forwarded.errand {
             case .command: 0
@@ -172,8 +172,8 @@ enum ForwardedRequest: Hashable, Sendable {
             let lowestOpen = try reader.positive("the number of a request")
             let waits = try reader.optional { try $0.int64() }
             let timeout = try reader.int64()
-            let errand = Errand.command(try catalogue.command(from: &reader))
-            let forwarded = ForwardedErrand(
+            let errand = LeaderRequest.command(try catalogue.command(from: &reader))
+            let forwarded = ForwardedLeaderRequest(
                 id: id,
                 errand: errand,
                 lowestOpen: lowestOpen,
@@ -185,13 +185,13 @@ enum ForwardedRequest: Hashable, Sendable {
         case 2:
             let id = try RequestID(from: &reader)
             let timeout = try reader.int64()
-            let errand = Errand.changeMembers(try MemberChange(from: &reader))
-            self = .errand(group: group, ForwardedErrand(id: id, errand: errand, timeout: timeout))
+            let errand = LeaderRequest.changeMembers(try MemberChange(from: &reader))
+            self = .errand(group: group, ForwardedLeaderRequest(id: id, errand: errand, timeout: timeout))
         case 3:
             let id = try RequestID(from: &reader)
             let node = try reader.unsigned()
-            let errand = Errand.transferLeadership(to: node == 0 ? nil : NodeID(node))
-            self = .errand(group: group, ForwardedErrand(id: id, errand: errand, timeout: try reader.int64()))
+            let errand = LeaderRequest.transferLeadership(to: node == 0 ? nil : NodeID(node))
+            self = .errand(group: group, ForwardedLeaderRequest(id: id, errand: errand, timeout: try reader.int64()))
         case 13: self = .snapshotAnnounced(group: group, draft: try reader.byteArray())
         case 4: self = .snapshotFailed(group: group)
         case 5:
@@ -203,15 +203,15 @@ enum ForwardedRequest: Hashable, Sendable {
         case 6:
             let index = try reader.logIndex()
             let source = try reader.byte()
-            guard let source = StateWish.Source(rawValue: source) else {
+            guard let source = StateRequest.Source(rawValue: source) else {
                 throw DecodingFailure("Expected a source of the state of 0 or 1, but got \(source)")
             }
-            self = .snapshotWanted(group: group, StateWish(atLeast: index, from: source))
+            self = .snapshotWanted(group: group, StateRequest(atLeast: index, from: source))
         case 7: self = .stateReported(group: group, try StateReport(from: &reader))
         case 8:
             let id = try RequestID(from: &reader)
-            let errand = Errand.chooseState(NodeID(try reader.unsigned()))
-            self = .errand(group: group, ForwardedErrand(id: id, errand: errand, timeout: try reader.int64()))
+            let errand = LeaderRequest.chooseState(NodeID(try reader.unsigned()))
+            self = .errand(group: group, ForwardedLeaderRequest(id: id, errand: errand, timeout: try reader.int64()))
         case 9:
             self = .compareState(
                 group: group,

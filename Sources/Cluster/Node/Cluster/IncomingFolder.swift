@@ -10,7 +10,7 @@ import Synchronization
 /// rest. What no manifest names goes. One snapshot at a time; what was here at the start of the process is gone.
 final class IncomingFolder: Sendable {
     /// The disk has no room for a snapshot.
-    struct NoRoom: Error, CustomStringConvertible {
+    struct InsufficientSpace: Error, CustomStringConvertible {
         let description: String
     }
 
@@ -35,7 +35,7 @@ final class IncomingFolder: Sendable {
     /// Makes the folder ready for the files of a manifest, and removes all others.
     ///
     /// - Returns: how many bytes of them are here already.
-    /// - Throws: `NoRoom` if the rest would fill the disk; what `FileManager` throws.
+    /// - Throws: `InsufficientSpace` if the rest would fill the disk; what `FileManager` throws.
     func prepare(for manifest: SnapshotManifest) throws -> UInt64 {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         let wanted = Dictionary(uniqueKeysWithValues: manifest.files.map { ($0.name, $0) })
@@ -74,7 +74,7 @@ final class IncomingFolder: Sendable {
         guard let (available, total) = DataFolder.space(at: path),
             !SpaceLimit.admits(bytes, available: available, total: total)
         else { return }
-        throw NoRoom(
+        throw InsufficientSpace(
             description: "Expected room for a snapshot of \(bytes >> 20) MiB and a reserve in '\(path)', but only "
                 + "\(available >> 20) MiB are free; free some space or enlarge the volume"
         )
@@ -107,7 +107,7 @@ final class IncomingFolder: Sendable {
     /// - Throws: what the check throws.
     func checkRows(
         of manifest: SnapshotManifest,
-        pacedBy copy: MovePace.Copy? = nil,
+        pacedBy copy: MoveThrottle.Copy? = nil,
         by check: @escaping SnapshotReceiver.Check
     ) async throws {
         let file = StateFile(path: "\(path)/\(StateFile.name)", schema: schema)
@@ -144,7 +144,7 @@ final class IncomingFile: @unchecked Sendable {
     /// Bytes that have arrived, in order from the beginning.
     private(set) var size: UInt64 = 0
     /// Of those bytes, unless some were here before.
-    private var sum: SnapshotFileSum?
+    private var sum: SnapshotFileHasher?
     /// What comes before this is durable, or will be in a moment.
     private var synced: UInt64 = 0
     private static let syncedBytes: UInt64 = 8 << 20
@@ -163,7 +163,7 @@ final class IncomingFile: @unchecked Sendable {
             throw NodeFailure("Expected the size of '\(path)', but got: \(DataFolder.lastError())")
         }
         size = UInt64(facts.st_size)
-        if size == 0 { sum = SnapshotFileSum() }
+        if size == 0 { sum = SnapshotFileHasher() }
         synced = size
         guard size > expected else { return }
         guard ftruncate(descriptor, 0) == 0 else {

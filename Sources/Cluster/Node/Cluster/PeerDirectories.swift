@@ -12,7 +12,7 @@ import Synchronization
 /// ```json
 /// {"version":1,"members":[{"nodeId":2,"directory":"5f0c6a7d91e2b348"}]}
 /// ```
-final class PeerDirectories: DirectoryMemory {
+final class PeerDirectories: DirectoryRegistry {
     private struct State {
         var known: [NodeID: String]
         /// Nil before they are known: a node that joins is told by its first snapshot.

@@ -14,7 +14,7 @@ struct PeerRequests: Sendable {
     let snapshots: SnapshotExchange
     let replicas: ReplicaAccess
     let sites: SiteDirectory
-    let blame: CrashBlame
+    let blame: CrashTracker
     let comparison: ComparisonAnswers
     let queries: PlacedQueries
     let inspection: NodeInspection
@@ -102,7 +102,7 @@ struct PeerRequests: Sendable {
     }
 
     /// For a node whose state is to be made anew.
-    private func answer(_ wish: StateWish, _ group: GroupID, _ peer: NodeID) -> StateAnswer {
+    private func answer(_ wish: StateRequest, _ group: GroupID, _ peer: NodeID) -> StateResponse {
         guard let known = groups[group]?.view.withLock({ $0 }) else { return .notLeader }
         defer { if known.membership.configuration.allVoters.contains(peer) { snapshots.hurry(group) } }
         return wish.answer(isLeader: known.isLeader, isDamaged: known.damage != nil, applied: known.appliedIndex) {

@@ -12,8 +12,8 @@ final class PeerTraffic: TransportHandler {
     private let requests: PeerRequests
     private let snapshots: SnapshotExchange
     private let services: [any NodeService]
-    private let blame: CrashBlame
-    private let right: LeadershipRight
+    private let blame: CrashTracker
+    private let right: LeadershipGate
     private let clock: NodeClock
     private let logger: Logger
 
@@ -23,8 +23,8 @@ final class PeerTraffic: TransportHandler {
         requests: PeerRequests,
         snapshots: SnapshotExchange,
         services: [any NodeService],
-        blame: CrashBlame,
-        right: LeadershipRight,
+        blame: CrashTracker,
+        right: LeadershipGate,
         clock: NodeClock,
         logger: Logger
     ) {

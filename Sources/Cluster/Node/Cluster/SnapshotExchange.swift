@@ -43,7 +43,7 @@ final class SnapshotExchange: SnapshotInstalling {
         /// By the number of the snapshot.
         var made: [UInt64: Made] = [:]
         /// The one that is being made, or was last.
-        var making: MovePace.Copy?
+        var making: MoveThrottle.Copy?
         var draft: Draft?
         /// What was put in place and is not in use yet: a full disk may keep the log from naming it.
         var prepared: (id: String, snapshot: InstalledSnapshot)?
@@ -57,8 +57,8 @@ final class SnapshotExchange: SnapshotInstalling {
     private let receiver: SnapshotReceiver
     private let groups: NodeGroups
     private let files: GroupFiles
-    private let damages: DamageWatch
-    let pace: MovePace
+    private let damages: DamageMonitor
+    let pace: MoveThrottle
 
     init(
         folder: DataFolder,
@@ -66,8 +66,8 @@ final class SnapshotExchange: SnapshotInstalling {
         link: ClusterLink,
         groups: NodeGroups,
         files: GroupFiles,
-        damages: DamageWatch,
-        pace: MovePace,
+        damages: DamageMonitor,
+        pace: MoveThrottle,
         logger: Logger
     ) {
         self.folder = folder
@@ -170,7 +170,7 @@ final class SnapshotExchange: SnapshotInstalling {
     }
 
     /// Blocks: for a thread of its own.
-    private func make(_ group: GroupID, _ source: Source, _ number: UInt64, _ copy: MovePace.Copy) {
+    private func make(_ group: GroupID, _ source: Source, _ number: UInt64, _ copy: MoveThrottle.Copy) {
         let (started, id) = (clock.now, "\(group)-\(String(number, radix: 36))")
         defer {
             copy.end()
@@ -196,9 +196,13 @@ final class SnapshotExchange: SnapshotInstalling {
         }
     }
 
-    private func makeFiles(_ group: GroupID, _ source: Source, _ number: UInt64, as id: String, _ copy: MovePace.Copy)
-        throws -> Made
-    {
+    private func makeFiles(
+        _ group: GroupID,
+        _ source: Source,
+        _ number: UInt64,
+        as id: String,
+        _ copy: MoveThrottle.Copy
+    ) throws -> Made {
         let path = try source.folder.makeOutgoing(number)
         let manifest = try SnapshotMaker.make(
             group: group,

@@ -29,7 +29,7 @@ final class SnapshotReceiver: Sendable {
         /// What is being fetched, or is here.
         var offer: SnapshotOffer?
         /// Of the last fetch.
-        var copy: MovePace.Copy?
+        var copy: MoveThrottle.Copy?
         /// What works in the folder until there is an offer, and on which snapshot.
         var prefetch: (id: String?, task: Task<Void, Never>)?
 
@@ -56,7 +56,7 @@ final class SnapshotReceiver: Sendable {
     private let schema: Schema
     private let clock: NodeClock
     private let logger: Logger
-    private let pace: MovePace?
+    private let pace: MoveThrottle?
     private let download: Download
     private let check: Check
     /// Tells a leader that it need not wait for what it has offered.
@@ -66,7 +66,7 @@ final class SnapshotReceiver: Sendable {
         schema: Schema,
         clock: NodeClock,
         logger: Logger,
-        pace: MovePace? = nil,
+        pace: MoveThrottle? = nil,
         download: @escaping Download,
         check: @escaping Check = { try SnapshotInstaller.check($0, $1, rest: $2) },
         decline: @escaping @Sendable (_ group: GroupID, _ leader: NodeID) async -> Void
@@ -257,7 +257,7 @@ final class SnapshotReceiver: Sendable {
                 metadata: ["group": "\(group)", "node": "\(source)", "error": "\(error)"]
             )
             // The leader offers again as soon as it is told, and space does not come back that fast.
-            if error is IncomingFolder.NoRoom { try? await Task.sleep(for: .seconds(2)) }
+            if error is IncomingFolder.InsufficientSpace { try? await Task.sleep(for: .seconds(2)) }
             decide(for: runner) { $0.failed() }
         }
     }
@@ -331,7 +331,7 @@ final class SnapshotReceiver: Sendable {
 
 extension IncomingFile {
     /// What a download hands its pieces to.
-    fileprivate func taking(pacedBy copy: MovePace.Copy?) -> @Sendable ([UInt8]) throws -> Void {
+    fileprivate func taking(pacedBy copy: MoveThrottle.Copy?) -> @Sendable ([UInt8]) throws -> Void {
         { [self] piece in
             try append(piece)
             copy?.copied(piece.count)

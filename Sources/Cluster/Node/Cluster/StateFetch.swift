@@ -25,7 +25,7 @@ struct StateFetch {
     let incoming: IncomingFolder
     let clock: NodeClock
     /// Nil for a repair, which goes at full speed. With it the rows are checked here, too.
-    var pace: MovePace?
+    var pace: MoveThrottle?
 
     /// Goes on from an action until a state is here.
     ///
@@ -58,14 +58,14 @@ struct StateFetch {
     /// - Returns: nil when no answer has come.
     private func ask(
         _ peer: NodeID,
-        for wish: StateWish,
+        for wish: StateRequest,
         _ timeout: Int64,
         _ obstacle: inout String
-    ) async throws -> StateAnswer? {
+    ) async throws -> StateResponse? {
         let question = ForwardedRequest.snapshotWanted(group: group, wish).encoded()
         do {
             let bytes = try await transport.request(question, to: peer, timeout: .milliseconds(timeout))
-            let answer = try StateAnswer(decoding: bytes)
+            let answer = try StateResponse(decoding: bytes)
             switch answer {
             case .here: break
             case .notYet:
@@ -80,7 +80,7 @@ struct StateFetch {
         }
     }
 
-    private func fetch(_ offer: SnapshotOffer, from peer: NodeID, for wish: StateWish) async throws -> Result {
+    private func fetch(_ offer: SnapshotOffer, from peer: NodeID, for wish: StateRequest) async throws -> Result {
         guard offer.manifest.group == group, offer.manifest.position.appliedIndex >= wish.atLeast else {
             throw NodeFailure(
                 "Expected the state of group \(group) from \(wish.atLeast) on, but node \(peer) sent another"

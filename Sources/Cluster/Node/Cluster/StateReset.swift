@@ -218,7 +218,7 @@ private final class SilentHandler: TransportHandler {
 }
 
 /// On its way to the node that has asked. What is here is a `SnapshotOffer`.
-extension StateAnswer {
+extension StateResponse {
     func encoded() -> [UInt8] {
         var writer = ByteWriter(reserving: 64)
         writer.write(ForwardedRequest.version)

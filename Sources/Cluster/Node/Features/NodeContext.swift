@@ -15,8 +15,8 @@ package struct NodeContext: Sendable {
     package let vitals: NodeVitals
     let base: NodeBase
     let files: GroupFiles
-    let right: LeadershipRight
-    let timeWatch: TimeWatch
+    let right: LeadershipGate
+    let timeWatch: TimeCheck
 
     package var configuration: NodeConfiguration { base.configuration }
     package var node: NodeID { base.node }

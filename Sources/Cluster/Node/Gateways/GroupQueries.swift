@@ -17,7 +17,7 @@ struct GroupQueries: Sendable {
     let readers: ReaderPool
     /// Queries block, so they run on threads of their own.
     let threads: NIOThreadPool
-    let damages: DamageWatch
+    let damages: DamageMonitor
 
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
         if consistency == .linearizable, let selection = try Self.selection(request) {
@@ -57,7 +57,7 @@ struct GroupQueries: Sendable {
     ///
     /// - Returns: nil where that does not do.
     private func queryCurrent<Value: Sendable>(
-        _ wanted: () -> GlanceDesk.Wanted,
+        _ wanted: () -> UnsavedRowsQueue.Wanted,
         _ body: @escaping @Sendable (ReaderPool, UnsavedRows) throws -> Value?
     ) async throws -> Value? {
         try checkServes()

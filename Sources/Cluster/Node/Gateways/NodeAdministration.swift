@@ -134,7 +134,7 @@ package struct NodeAdministration: ClusterAdministration {
     }
 
     /// Has the leaders of these groups do something that an operator asks for, wherever they are, one after the other.
-    private func ask(_ runners: [GroupRunner], _ errand: Errand, timeout: Duration) async -> RequestOutcome {
+    private func ask(_ runners: [GroupRunner], _ errand: LeaderRequest, timeout: Duration) async -> RequestOutcome {
         let deadline = ContinuousClock.now + timeout
         for runner in runners {
             let rest = max(.zero, ContinuousClock.now.duration(to: deadline))

@@ -11,12 +11,12 @@ package struct NodeCommands: CommandGateway {
 
     private let groups: NodeGroups
     private let supportedLevel: FeatureLevel
-    private let spread: SpreadCommands
+    private let spread: RoutedCommands
 
     init(groups: NodeGroups, supportedLevel: FeatureLevel, node: NodeID, clock: NodeClock) {
         self.groups = groups
         self.supportedLevel = supportedLevel
-        spread = SpreadCommands(groups: groups, node: node, clock: clock)
+        spread = RoutedCommands(groups: groups, node: node, clock: clock)
     }
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {

@@ -10,9 +10,9 @@ import Synchronization
 package struct NodeInspection: InspectionGateway {
     let context: NodeContext
 
-    package func figures(of node: UInt64) async throws(InspectionFailure) -> NodeFigures {
+    package func figures(of node: UInt64) async throws(InspectionFailure) -> NodeResources {
         if NodeID(node) == context.node { return context.vitals.figures.withLock { $0 } }
-        return try await ask(NodeID(node), .figuresWanted) { try NodeFigures(from: &$0) }
+        return try await ask(NodeID(node), .figuresWanted) { try NodeResources(from: &$0) }
     }
 
     package func log(of node: UInt64, after number: Int) async throws(InspectionFailure) -> [LogLine] {
@@ -51,8 +51,8 @@ package struct NodeInspection: InspectionGateway {
     }
 }
 
-extension NodeFigures {
-    private static var measured: [WritableKeyPath<NodeFigures, Int64?>] {
+extension NodeResources {
+    private static var measured: [WritableKeyPath<NodeResources, Int64?>] {
         [\.certificateExpiry, \.diskAvailableBytes, \.diskTotalBytes, \.memoryResidentBytes, \.memoryLimitBytes]
     }
 

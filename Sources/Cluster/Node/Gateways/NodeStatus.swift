@@ -23,10 +23,10 @@ package struct NodeStatus: StatusGateway {
     let node: NodeID
     /// Nil for a node that is alone.
     let link: ClusterLink?
-    let damages: DamageWatch
+    let damages: DamageMonitor
     let backups: BackupService?
     let scan: FileScan
-    let timeWatch: TimeWatch
+    let timeWatch: TimeCheck
     let queries: PlacedQueries
     let services: [any NodeService]
 
@@ -151,7 +151,7 @@ package struct NodeStatus: StatusGateway {
     package static func standing(
         _ view: GroupView,
         group: GroupID
-    ) -> (standing: StateStanding, reason: String?) {
+    ) -> (standing: StateCondition, reason: String?) {
         if let damage = view.damage {
             return (.repairing, "the state of group \(group) on this node is wrong and is being replaced: \(damage)")
         }

@@ -6,7 +6,7 @@ package import Synchronization
 /// What the parts of a node report to whoever monitors its health. Reading it never touches a disk.
 package final class NodeVitals: Sendable {
     /// As last measured.
-    package let figures = Mutex(NodeFigures(startTime: NodeClock.wall.rawValue))
+    package let figures = Mutex(NodeResources(startTime: NodeClock.wall.rawValue))
     /// The folder; nil for a node that is alone.
     private let certificates: String?
     private let clock: NodeClock

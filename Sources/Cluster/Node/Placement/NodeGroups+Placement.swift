@@ -20,7 +20,7 @@ extension NodeGroups {
         return survey
     }
 
-    /// How many groups `HealthWatch` has still to hand over, on all nodes together.
+    /// How many groups `LeadershipMonitor` has still to hand over, on all nodes together.
     func leadersToMove(_ survey: PlacementSurvey, reach: MemberReach) -> Int {
         let (planned, labels) = (placement.plannedLeaders(of: survey.table), sites?.labels ?? [:])
         return survey.leadersToMove { group, voters in

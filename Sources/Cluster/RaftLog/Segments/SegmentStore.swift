@@ -178,9 +178,9 @@ final class SegmentStore {
     }
 
     /// See `DurableLog.burden(of:maxBytes:)`. Called from any thread.
-    func burden(of group: GroupID, maxBytes: Int) -> LogBurden {
+    func burden(of group: GroupID, maxBytes: Int) -> LogPressure {
         self.lock.withLock {
-            LogBurden(
+            LogPressure(
                 heaviest: self.index.heaviest(of: group, maxBytes: maxBytes),
                 damaged: self.damaged[group] ?? .zero
             )

@@ -6,7 +6,7 @@ package import RaftCore
 /// instead hands it over: one group at a time, and only to a node that can go on at once.
 package struct LeaderSpread: Sendable {
     /// A group that this node leads.
-    package struct Led: Hashable, Sendable {
+    package struct LedGroup: Hashable, Sendable {
         package var group: GroupID
         package var members: ClusterConfiguration
         package var commitIndex: LogIndex
@@ -59,7 +59,7 @@ package struct LeaderSpread: Sendable {
 
     /// - Parameter led: all groups of instances that this node leads now.
     /// - Returns: what to hand over to whom; nil if everything is as it should be, or has to wait.
-    package mutating func next(_ led: [Led], reach: MemberReach, now: WallTime) -> (group: GroupID, to: NodeID)? {
+    package mutating func next(_ led: [LedGroup], reach: MemberReach, now: WallTime) -> (group: GroupID, to: NodeID)? {
         let present = Set(led.map(\.group))
         since = since.filter { present.contains($0.key) }
         for group in present where since[group] == nil { since[group] = now }

@@ -52,7 +52,7 @@ package struct StateReplacement: Sendable {
     }
 
     /// What every node is asked for.
-    package let wish: StateWish
+    package let wish: StateRequest
     private let node: NodeID
     /// Members whose state is known to be right; empty where any other will do.
     private let sources: [NodeID]
@@ -68,11 +68,11 @@ package struct StateReplacement: Sendable {
     /// - Parameter node: the one that needs a state.
     package init(
         _ repair: StateRepair,
-        from source: StateWish.Source = .member,
+        from source: StateRequest.Source = .member,
         for node: NodeID,
         timing: Timing = Timing()
     ) {
-        wish = StateWish(atLeast: repair.atLeast, from: source)
+        wish = StateRequest(atLeast: repair.atLeast, from: source)
         self.node = node
         sources = repair.sources
         lastSource = repair.refused
@@ -100,7 +100,7 @@ package struct StateReplacement: Sendable {
     }
 
     /// - Parameter answer: nil when none has come.
-    package mutating func answered(_ answer: StateAnswer?, now: WallTime) -> Action {
+    package mutating func answered(_ answer: StateResponse?, now: WallTime) -> Action {
         if case .here(let offer)? = answer {
             lastSource = peers[place]
             return .fetch(offer, from: peers[place])
@@ -130,7 +130,7 @@ package struct StateReplacement: Sendable {
 }
 
 /// What a node asks others for whose own state is wrong.
-package struct StateWish: Hashable, Sendable {
+package struct StateRequest: Hashable, Sendable {
     /// Whose state is wanted.
     package enum Source: UInt8, Hashable, Sendable {
         /// Only the leader's: nobody has said whose else is right.
@@ -159,7 +159,7 @@ package struct StateWish: Hashable, Sendable {
         isDamaged: Bool,
         applied: LogIndex,
         snapshot: () -> Snapshot?
-    ) -> StateAnswer {
+    ) -> StateResponse {
         // Where nobody has compared states, the leader's is taken for right.
         guard !isDamaged, isLeader || source == .member else { return .notLeader }
         // One that cannot be new enough is not begun.
@@ -169,7 +169,7 @@ package struct StateWish: Hashable, Sendable {
 }
 
 /// What a node says that is asked for its state.
-package enum StateAnswer: Hashable, Sendable {
+package enum StateResponse: Hashable, Sendable {
     /// What the snapshot says of its files, and where they are.
     case here([UInt8])
     /// It is being made, or the state is not that far.

@@ -7,7 +7,7 @@ package struct GroupDirectory: Sendable {
     /// A node that has said nothing for so many milliseconds is absent.
     package static let patience: Int64 = 3_000
 
-    private struct Heard {
+    private struct ReceivedReport {
         var report: NodeReport?
         /// Of its last report; without one, since when it is expected.
         var time: WallTime
@@ -15,14 +15,14 @@ package struct GroupDirectory: Sendable {
         var led: Set<GroupID> = []
     }
 
-    private var nodes: [NodeID: Heard] = [:]
+    private var nodes: [NodeID: ReceivedReport] = [:]
     private var groups: [GroupID: (leader: NodeID, report: GroupReport)] = [:]
     private var now = WallTime.min
 
     package init() {}
 
     package mutating func note(_ report: NodeReport, from node: NodeID, now: WallTime) {
-        nodes[node] = Heard(report: report, time: now, led: Set(report.led.map(\.group)))
+        nodes[node] = ReceivedReport(report: report, time: now, led: Set(report.led.map(\.group)))
         for led in report.led {
             // A leader that was deposed may not know it yet.
             if let known = groups[led.group]?.report, (led.term, led.index) < (known.term, known.index) { continue }
@@ -43,7 +43,9 @@ package struct GroupDirectory: Sendable {
         self.now = now
         for (node, heard) in nodes where now - heard.time > Self.patience { nodes[node]?.report = nil }
         nodes = nodes.filter { members.contains($0.key) || $0.value.report != nil }
-        for node in members where nodes[node] == nil || isDeaf && !isPresent(node) { nodes[node] = Heard(time: now) }
+        for node in members where nodes[node] == nil || isDeaf && !isPresent(node) {
+            nodes[node] = ReceivedReport(time: now)
+        }
     }
 
     /// What a node said last; nil for one that is absent.

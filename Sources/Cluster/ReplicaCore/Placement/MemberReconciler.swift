@@ -15,7 +15,7 @@ package enum MemberReconciler {
         to wanted: [NodeID],
         reach: MemberReach,
         address: (NodeID) -> String?
-    ) -> Errand? {
+    ) -> LeaderRequest? {
         guard !members.isJoint else { return nil }
         if let stray = members.learners.first(where: { !wanted.contains($0) }) {
             return .changeMembers(.remove(stray))

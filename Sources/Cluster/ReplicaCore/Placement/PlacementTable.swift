@@ -65,7 +65,7 @@ package struct PlacementTable: Hashable, Sendable {
 
     /// Who should lead each group, so that no node leads more of them than it has to.
     package var leaders: [GroupID: NodeID] {
-        var seating = Seating(candidates: rows.map { row in row.voters.filter { !isVacating($0) } })
+        var seating = LeaderAssignment(candidates: rows.map { row in row.voters.filter { !isVacating($0) } })
         var open = rows.indices.filter { !seating.candidates[$0].isEmpty }
         let nodeCount = Set(seating.candidates.joined()).count
         // A matching by augmenting paths, in which each round lets every node lead one more.
@@ -137,7 +137,7 @@ package struct PlacementTable: Hashable, Sendable {
 }
 
 /// The leaders of a table's rows, while they are being found.
-private struct Seating {
+private struct LeaderAssignment {
     let candidates: [[NodeID]]
     private(set) var leaders: [NodeID?]
     /// How many groups a node may lead.

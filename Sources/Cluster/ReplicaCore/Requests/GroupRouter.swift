@@ -22,7 +22,7 @@ package struct GroupRouter: Sendable {
     private var open: [Int]
     /// With whom the next search for a group begins.
     private var turn = 0
-    private var stint = Stint()
+    private var stint = StickyRouting()
 
     /// - Parameter groups: those with instances; not empty.
     package init(groups: [GroupID]) {
@@ -110,7 +110,7 @@ package struct GroupRouter: Sendable {
         var bestLoad = Int.max
         var first: Int?
         for offset in groups.indices {
-            if offset >= Stint.compared, best != nil { break }
+            if offset >= StickyRouting.compared, best != nil { break }
             let index = (turn + offset) % groups.count
             guard takesInstances(index) else { continue }
             if first.map({ open[index] < open[$0] }) ?? true { first = index }

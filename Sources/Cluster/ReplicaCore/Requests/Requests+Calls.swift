@@ -5,7 +5,7 @@ import StateMachine
 
 /// The way of an errand from a caller of this node to the leader, whoever that is by then, and back.
 extension Requests {
-    mutating func begin(_ caller: Caller, _ errand: Errand, key: String?, waits: Int64?, timeout: Int64) {
+    mutating func begin(_ caller: Caller, _ errand: LeaderRequest, key: String?, waits: Int64?, timeout: Int64) {
         precondition(calls[caller] == nil && guests[caller] == nil, "caller \(caller) waits already")
         guard !isStopped else { return act(.answer(caller, .refused(reason: Self.stopping))) }
         let id = name(errand, key)
@@ -29,7 +29,7 @@ extension Requests {
 
     /// Names a request that its client did not name. Among several nodes it may have to be sent again; a node that is
     /// alone has nobody to ask twice.
-    private mutating func name(_ errand: Errand, _ key: String?) -> RequestID {
+    private mutating func name(_ errand: LeaderRequest, _ key: String?) -> RequestID {
         if let key, case .command(let command) = errand { return .client(tenantID: command.tenantID, key: key) }
         return lanes.begin(in: isAlone ? .local : errand.lane)
     }
@@ -49,7 +49,7 @@ extension Requests {
         }
         if !looking.isEmpty { looking.remove(caller) }
         let lowestOpen = call.id.lane == .client ? 0 : lanes[call.id.lane].lowestOpen
-        let forwarded = ForwardedErrand(
+        let forwarded = ForwardedLeaderRequest(
             id: call.id,
             errand: call.errand,
             lowestOpen: lowestOpen,

@@ -6,7 +6,7 @@ import StateMachine
 /// The wishes of operators that another node leads the group. A leader only says that it has heard of one; that it is
 /// fulfilled is seen from who leads then. Until that, or until nobody waits any more, leaders are told again.
 extension Requests {
-    struct LeadershipWish {
+    struct PendingLeaderTransfer {
         var id: RequestID
         /// Who is to lead; nil for anybody but the present leader.
         var target: NodeID?
@@ -23,7 +23,7 @@ extension Requests {
     private static let transferPatience: Int64 = 700
 
     mutating func wish(_ caller: Caller, _ id: RequestID, for target: NodeID?, deadline: WallTime) {
-        wishes[caller] = LeadershipWish(id: id, target: target, deadline: deadline)
+        wishes[caller] = PendingLeaderTransfer(id: id, target: target, deadline: deadline)
         pursue(caller)
     }
 
@@ -40,8 +40,8 @@ extension Requests {
         guard let leader, leader != wish.told || wish.nextTelling <= now else { return }
         wish.told = leader
         wish.nextTelling = now + Self.transferPatience
-        let errand = Errand.transferLeadership(to: wish.target)
-        let forwarded = ForwardedErrand(id: wish.id, errand: errand, timeout: Self.transferPatience)
+        let errand = LeaderRequest.transferLeadership(to: wish.target)
+        let forwarded = ForwardedLeaderRequest(id: wish.id, errand: errand, timeout: Self.transferPatience)
         if leader == node {
             wish.journey = nil
             give(forwarded, for: caller)
@@ -54,7 +54,7 @@ extension Requests {
     }
 
     /// What a wish has come to; nil while that is open.
-    private func outcome(of wish: LeadershipWish) -> RequestOutcome? {
+    private func outcome(of wish: PendingLeaderTransfer) -> RequestOutcome? {
         if isAlone { return .impossible(reason: "this server runs alone") }
         if let conflict { return .refused(reason: conflict) }
         if let target = wish.target, !members.voters.contains(target) {
@@ -93,7 +93,7 @@ extension Requests {
     }
 
     /// Another node tells this one of a wish, which waits there.
-    mutating func hear(_ guest: Caller, _ forwarded: ForwardedErrand) {
+    mutating func hear(_ guest: Caller, _ forwarded: ForwardedLeaderRequest) {
         guard leader == node else {
             return act(.answer(guest, .misdirected(reason: "node \(node) does not lead group \(group)")))
         }

@@ -35,7 +35,7 @@ package struct Requests: Sendable {
     /// An errand of a caller of this node.
     struct Call {
         var id: RequestID
-        var errand: Errand
+        var errand: LeaderRequest
         var begun: WallTime
         var deadline: WallTime
         var waitsUntil: WallTime?
@@ -48,7 +48,7 @@ package struct Requests: Sendable {
     }
 
     /// An errand that another node has sent here.
-    struct Guest {
+    struct RemoteCaller {
         var id: RequestID
         var emptyAnswer: Answer?
         var deadline: WallTime
@@ -80,13 +80,13 @@ package struct Requests: Sendable {
     /// Whether there are no other nodes: then nobody can be asked twice.
     let isAlone: Bool
     var calls: [Caller: Call] = [:]
-    var guests: [Caller: Guest] = [:]
-    var wishes: [Caller: LeadershipWish] = [:]
+    var guests: [Caller: RemoteCaller] = [:]
+    var wishes: [Caller: PendingLeaderTransfer] = [:]
     /// The calls whose place is `looking`.
     var looking: Set<Caller> = []
     /// At this node's own replica.
     var waiting: [RequestID: Waiting] = [:]
-    var questions: [ReadSource: ReadQuestions]
+    var questions: [ReadSource: ReadIndexRequests]
     var lanes: OpenLanes
     var lastJourney: UInt64 = 0
     /// Journeys whose callers are gone, and which may still bring something that has to be given back.
@@ -121,7 +121,7 @@ package struct Requests: Sendable {
         self.node = node
         self.group = group
         self.isAlone = isAlone
-        let questions = ReadSource.allCases.map { ($0, ReadQuestions(firstID: $0.first(firstRead))) }
+        let questions = ReadSource.allCases.map { ($0, ReadIndexRequests(firstID: $0.first(firstRead))) }
         self.questions = Dictionary(uniqueKeysWithValues: questions)
         reach = MemberReach(node: node)
         lanes = OpenLanes(incarnation: incarnation)
@@ -184,13 +184,13 @@ package struct Requests: Sendable {
     // MARK: Replicas and their answers
 
     /// Somebody waits for what the replica says, which is then given the errand.
-    mutating func wait(_ caller: Caller, _ forwarded: ForwardedErrand, waitsUntil: WallTime?) {
+    mutating func wait(_ caller: Caller, _ forwarded: ForwardedLeaderRequest, waitsUntil: WallTime?) {
         waiting[forwarded.id, default: Waiting()].callers.append(caller)
         give(forwarded, for: caller, waitsUntil: waitsUntil)
     }
 
     /// Gives the replica of this node an errand.
-    mutating func give(_ forwarded: ForwardedErrand, for caller: Caller, waitsUntil: WallTime? = nil) {
+    mutating func give(_ forwarded: ForwardedLeaderRequest, for caller: Caller, waitsUntil: WallTime? = nil) {
         switch forwarded.errand {
         case .command(let command):
             let request = RequestedCommand(id: forwarded.id, command: command)
@@ -257,7 +257,7 @@ package struct Requests: Sendable {
 
     // MARK: Errands of other nodes and groups
 
-    private mutating func receive(_ guest: Caller, _ forwarded: ForwardedErrand) {
+    private mutating func receive(_ guest: Caller, _ forwarded: ForwardedLeaderRequest) {
         precondition(calls[guest] == nil && guests[guest] == nil, "caller \(guest) waits already")
         // Surely not executed: it asks whoever leads next.
         guard !isStopped else { return act(.answer(guest, .misdirected(reason: "node \(node) is stopping"))) }
@@ -265,7 +265,7 @@ package struct Requests: Sendable {
         let isCommand = if case .command = forwarded.errand { true } else { false }
         let longest = isCommand ? Self.longestWait : Self.longestOperation
         let deadline = now + min(max(forwarded.timeout, 1), longest)
-        guests[guest] = Guest(
+        guests[guest] = RemoteCaller(
             id: forwarded.id,
             emptyAnswer: forwarded.errand.emptyAnswer,
             deadline: deadline

@@ -4,7 +4,7 @@ package import RaftCore
 package import StateMachine
 
 /// What is asked of the leader of a group.
-package enum Errand: Hashable, Sendable {
+package enum LeaderRequest: Hashable, Sendable {
     case command(Command)
     /// An operator wants other members.
     case changeMembers(MemberChange)
@@ -32,9 +32,9 @@ package enum Errand: Hashable, Sendable {
 }
 
 /// An errand on its way from one node to another. Times are durations in milliseconds, since clocks differ.
-package struct ForwardedErrand: Hashable, Sendable {
+package struct ForwardedLeaderRequest: Hashable, Sendable {
     package var id: RequestID
-    package var errand: Errand
+    package var errand: LeaderRequest
     /// The lowest number of a request of the same lane that the sender may still send; 0 if it does not say.
     package var lowestOpen: UInt64
     /// For an activation: how long it waits for jobs; nil does not wait.
@@ -42,7 +42,7 @@ package struct ForwardedErrand: Hashable, Sendable {
     /// How long the sender waits for the answer.
     package var timeout: Int64
 
-    package init(id: RequestID, errand: Errand, lowestOpen: UInt64 = 0, waits: Int64? = nil, timeout: Int64) {
+    package init(id: RequestID, errand: LeaderRequest, lowestOpen: UInt64 = 0, waits: Int64? = nil, timeout: Int64) {
         self.id = id
         self.errand = errand
         self.lowestOpen = lowestOpen
@@ -57,7 +57,7 @@ package enum RequestsInput: Sendable {
 
     /// Somebody waits for the answer to an errand for `timeout` milliseconds, and an activation for jobs for `waits`
     /// more. `key` is the client's own name for the request.
-    case asked(Requests.Caller, Errand, key: String?, waits: Int64?, timeout: Int64)
+    case asked(Requests.Caller, LeaderRequest, key: String?, waits: Int64?, timeout: Int64)
     /// Somebody wants to read this node's state once it shows everything that was answered before.
     case read(Requests.Caller, ReadSource = .saved, timeout: Int64)
     /// Nobody waits any more under this number.
@@ -66,7 +66,7 @@ package enum RequestsInput: Sendable {
     // What other nodes say, and other groups of this one.
 
     /// Another node asks for something, and waits.
-    case forwarded(Requests.Caller, ForwardedErrand)
+    case forwarded(Requests.Caller, ForwardedLeaderRequest)
     /// Another node's caller has left this request. That node still listens for the last word.
     case dismissed(RequestID)
     /// Another group has something for this one, and repeats it until it is acknowledged.
@@ -126,7 +126,7 @@ package enum RequestsAction: Hashable, Sendable {
     /// Ask the replica for a moment at which its state may be read.
     case ask(ReadRequestID)
     /// Take an errand to another node, and say what came of the journey.
-    case forward(Requests.Caller, journey: UInt64, to: NodeID, ForwardedErrand)
+    case forward(Requests.Caller, journey: UInt64, to: NodeID, ForwardedLeaderRequest)
     /// Nobody waits for what comes of the caller's journey any more: the other node is to know.
     case withdraw(Requests.Caller)
     /// Tell the other node that the request's caller has left, and still say what came of its journey.

@@ -65,7 +65,7 @@ package struct WaitingWorkers: Sendable {
     private static let watchLimit = 100_000
     private static let topicByteLimit = 16 << 10
 
-    private var lines: [UInt64: WorkerLine] = [:]
+    private var lines: [UInt64: WorkerQueue] = [:]
     private var lineIDs: [WatchSubject: UInt64] = [:]
     private var workers: [Worker: (line: UInt64, until: WallTime)] = [:]
     private var lastLine: UInt64 = 0
@@ -132,7 +132,7 @@ package struct WaitingWorkers: Sendable {
             lineIDs[WatchSubject(unused.watch)] = nil
         }
         lastLine += 1
-        lines[lastLine] = WorkerLine(id: lastLine, watch: watch)
+        lines[lastLine] = WorkerQueue(id: lastLine, watch: watch)
         lineIDs[subject] = lastLine
         return lastLine
     }

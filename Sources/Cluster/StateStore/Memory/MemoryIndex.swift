@@ -85,7 +85,7 @@ struct ScanRequest<Element: Record>: Hashable {
     /// What it asks for behind one of its rows: first those with the same value in the open part.
     ///
     /// - Parameter hasKeyLeft: whether rows with the same values in all parts come in the order of something else.
-    func rest(behind place: PassedPlace<Element>, hasKeyLeft: Bool) -> [Self] {
+    func rest(behind place: SkippedPlace<Element>, hasKeyLeft: Bool) -> [Self] {
         if let value = place.value, let through, value > through { return [] }
         var near = self
         near.after = place.id
@@ -103,7 +103,7 @@ struct ScanRequest<Element: Record>: Hashable {
 }
 
 /// The last of the rows at the beginning of a scan that are in memory, and that it passes over in SQLite.
-struct PassedPlace<Element: Record> {
+struct SkippedPlace<Element: Record> {
     var id: Element.ID
     /// What it has in the part that the scan leaves open, if there is one.
     var value: Int64?

@@ -182,7 +182,7 @@ struct RowLayer<Element: Record> {
     private mutating func count(_ place: Int, _ layout: RowLayout) {
         var sum = ContentHash()
         if slots[place].hasRow {
-            var summer = RowSummer(layout, slots[place].id)
+            var summer = RecordHasher(layout, slots[place].id)
             rows[place]?.fields(&summer)
             sum = summer.finish()
         }
@@ -195,7 +195,7 @@ struct RowLayer<Element: Record> {
     private mutating func storedSum(_ place: Int, _ layout: RowLayout) -> ContentHash {
         let found = Int(slots[place].storedPlace)
         if let known = stored[found].sum { return known }
-        var summer = RowSummer(layout, slots[place].id)
+        var summer = RecordHasher(layout, slots[place].id)
         stored[found].row.fields(&summer)
         let sum = summer.finish()
         stored[found].sum = sum

@@ -1,0 +1,36 @@
+import ReplicaCore
+import Synchronization
+
+/// Tells the replicas of this node whether it may lead, which several parts of it have a say in.
+final class LeadershipGate: Sendable {
+    private let right: Mutex<LeaderEligibility>
+    private let runners: [GroupRunner]
+
+    /// - Parameter isClockKnown: whether there is nobody to compare the clock with.
+    init(runners: [GroupRunner], isClockKnown: Bool) {
+        self.runners = runners
+        right = Mutex(LeaderEligibility(isClockKnown: isClockKnown))
+        guard !isClockKnown else { return }
+        for runner in runners { runner.post(.mayLead(false)) }
+    }
+
+    var isClockKnown: Bool { right.withLock { $0.isClockKnown } }
+
+    func set(_ objection: LeaderEligibility.Objection, isRaised: Bool) {
+        right.withLock { right in
+            guard let mayLead = right.set(objection, isRaised: isRaised) else { return }
+            for runner in runners { runner.post(.mayLead(mayLead)) }
+        }
+    }
+
+    /// Tells a replica that starts later than the node.
+    func remind(_ runner: GroupRunner) { right.withLock { _ = runner.post(.mayLead($0.mayLead)) } }
+
+    /// - Parameter offsets: how far each peer's clock is ahead of this node's, in milliseconds.
+    /// - Returns: what has changed.
+    func compareClocks(_ offsets: [Int64]) -> LeaderEligibility.ClockVerdict? {
+        guard let verdict = right.withLock({ $0.compareClocks(offsets) }) else { return nil }
+        set(.clock, isRaised: !verdict.agrees)
+        return verdict
+    }
+}

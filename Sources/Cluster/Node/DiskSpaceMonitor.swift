@@ -1,0 +1,33 @@
+import Logging
+import ReplicaCore
+import Synchronization
+
+/// Looks at the space that is left on the disk, and does what `SpaceLimit` says.
+final class DiskSpaceMonitor: Sendable {
+    private let folder: DataFolder
+    private let runners: [GroupRunner]
+    private let right: LeadershipGate
+    private let logger: Logger
+    private let limit = Mutex(SpaceLimit())
+
+    init(folder: DataFolder, runners: [GroupRunner], right: LeadershipGate, logger: Logger) {
+        self.right = right
+        self.folder = folder
+        self.runners = runners
+        self.logger = logger
+    }
+
+    func look() {
+        guard let (available, total) = folder.space() else { return }
+        let (verdict, isPaused) = limit.withLock { ($0.look(available: available, total: total), $0.pausesReplication) }
+        for runner in runners { runner.vitals.isReplicationPaused.store(isPaused, ordering: .relaxed) }
+        guard let verdict else { return }
+        right.set(.space, isRaised: verdict.isNearlyFull)
+        for runner in runners { runner.setTrouble(verdict.trouble) }
+        if verdict.isNearlyFull {
+            logger.critical("commands are refused: the disk is nearly full", metadata: ["free": "\(available)"])
+        } else {
+            logger.notice("commands are accepted again: disk space is available")
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import Glibc
+
+/// Makes durable what is found in a data folder, whoever wrote it: an earlier process may have ended before it had
+/// synced its files, or the folder that lists them, and nothing of that may count as long as a power cut can take it.
+enum FolderSync {
+    /// Deeper than any path of the layout (`history/<group>/<generation>/<file>`).
+    private static let depthLimit = 5
+
+    /// Syncs all files and folders; what is on the device already costs next to nothing.
+    /// - Parameter keepsCached: false takes the files out of the system's cache, too.
+    /// - Throws: `DataFolderError` if the device refuses.
+    static func settle(_ folder: String, keepsCached: Bool = true) throws { try settle(folder, keepsCached, depth: 0) }
+
+    private static func settle(_ path: String, _ keepsCached: Bool, depth: Int) throws {
+        guard depth <= depthLimit else { return }
+        guard let stream = opendir(path) else {
+            // Not a folder of ours, such as `lost+found`.
+            if errno == EACCES, depth > 0 { return }
+            throw DataFolderError("Expected to list the folder '\(path)', but got: \(DataFolder.lastError())")
+        }
+        defer { closedir(stream) }
+        while let entry = readdir(stream) {
+            let name = withUnsafePointer(to: &entry.pointee.d_name) { name in
+                name.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
+            }
+            if name == "." || name == ".." { continue }
+            if depth == 0, name == DataFolder.bulkFolderName { continue }
+            var facts = stat()
+            guard lstat("\(path)/\(name)", &facts) == 0 else { continue }
+            switch facts.st_mode & S_IFMT {
+            case S_IFDIR: try settle("\(path)/\(name)", keepsCached, depth: depth + 1)
+            case S_IFREG: try synchronize("\(path)/\(name)", O_RDONLY, keepsCached: keepsCached)
+            default: continue
+            }
+        }
+        try synchronize(path, O_RDONLY | O_DIRECTORY)
+    }
+
+    private static func synchronize(_ path: String, _ flags: Int32, keepsCached: Bool = true) throws {
+        let descriptor = open(path, flags | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            if errno == EACCES || errno == ENOENT { return }
+            throw DataFolderError("Expected to open '\(path)', but got: \(DataFolder.lastError())")
+        }
+        defer { close(descriptor) }
+        guard fsync(descriptor) == 0 else {
+            throw DataFolderError(
+                "Expected to make '\(path)' durable, but got: \(DataFolder.lastError()); the device or its file system "
+                    + "fails, look at the kernel's messages"
+            )
+        }
+        if !keepsCached { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED) }
+    }
+}

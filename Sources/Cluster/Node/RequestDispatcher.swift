@@ -1,0 +1,199 @@
+import ClusterTransport
+import Identifiers
+package import Outcomes
+import RaftCore
+package import ReplicaCore
+import StateMachine
+import StateStore
+import Synchronization
+
+/// Where those wait who want something of a group. `Requests` decides; this knows who they are, and does what it says.
+/// Nobody holds the desk while a disk is at work.
+package final class RequestDispatcher: Sendable {
+    private typealias Caller = Requests.Caller
+
+    private enum Waiter {
+        case caller(CheckedContinuation<RequestOutcome, Never>)
+        case reader(CheckedContinuation<Bool, Never>)
+        case peer(IncomingRequest)
+    }
+
+    /// What takes its time, or ends elsewhere: done once others may come to the desk again.
+    private enum Delivery {
+        case answer(Waiter, RequestOutcome)
+        case letRead(CheckedContinuation<Bool, Never>, Bool)
+        case forward(Caller, journey: UInt64, to: NodeID, ForwardedLeaderRequest, RequestTicket)
+        case withdraw(RequestTicket)
+        /// Nobody waits for a word of it.
+        case tell(ForwardedRequest, to: NodeID)
+    }
+
+    private struct State {
+        var requests: Requests
+        var waiters: [Caller: Waiter] = [:]
+        var journeys: [Caller: RequestTicket] = [:]
+    }
+
+    private let state: Mutex<State>
+    private let lastCaller = Atomic<UInt64>(0)
+    private let hasWaiters = Atomic<Bool>(false)
+    private let group: GroupID
+    private let mailbox: GroupMailbox
+    /// Nil for a node that is alone.
+    private let link: ClusterLink?
+    private let clock: NodeClock
+
+    init(node: NodeID, group: GroupID, mailbox: GroupMailbox, link: ClusterLink?, clock: NodeClock) {
+        self.group = group
+        self.mailbox = mailbox
+        self.link = link
+        self.clock = clock
+        let requests = Requests(
+            node: node,
+            group: group,
+            isAlone: link == nil,
+            incarnation: .random(in: .min ... .max),
+            // Read ids are never used again on this node: they begin with the time.
+            firstRead: UInt64(clamping: clock.now.rawValue) << 20
+        )
+        state = Mutex(State(requests: requests))
+    }
+
+    /// Whether anybody waits here for something that a tick brings.
+    var needsTick: Bool {
+        hasWaiters.load(ordering: .relaxed) && state.withLock { $0.requests.needsTick(now: clock.now) }
+    }
+
+    private func newCaller() -> Caller { lastCaller.add(1, ordering: .relaxed).newValue }
+
+    // MARK: Callers
+
+    /// Has the leader do something, wherever it is. A task that is cancelled waits no more.
+    package func ask(
+        _ errand: LeaderRequest,
+        key: String? = nil,
+        waits: Duration? = nil,
+        timeout: Duration
+    ) async -> RequestOutcome {
+        let caller = newCaller()
+        return await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                let input = RequestsInput.asked(
+                    caller,
+                    errand,
+                    key: key,
+                    waits: waits?.milliseconds,
+                    timeout: timeout.milliseconds
+                )
+                take(input, from: (caller, .caller(continuation)))
+                // Whoever was cancelled before this was not known then.
+                if Task.isCancelled { take(.left(caller)) }
+            }
+        } onCancel: {
+            take(.left(caller))
+        }
+    }
+
+    /// Waits until this replica's state shows all that was answered before the call.
+    ///
+    /// - Parameter source: what is going to be read.
+    /// - Returns: false when that was not confirmed in time.
+    package func passReadBarrier(_ source: ReadSource = .saved, timeout: Duration) async -> Bool {
+        let caller = newCaller()
+        return await withCheckedContinuation { continuation in
+            take(.read(caller, source, timeout: timeout.milliseconds), from: (caller, .reader(continuation)))
+        }
+    }
+
+    /// Another node asks for something.
+    func receive(_ errand: ForwardedLeaderRequest, from incoming: IncomingRequest) {
+        let caller = newCaller()
+        take(.forwarded(caller, errand), from: (caller, .peer(incoming)))
+        incoming.onCancel { [self] in take(.left(caller)) }
+    }
+
+    // MARK: What else is to be known
+
+    func tell(_ input: RequestsInput) { take(input) }
+
+    private func take(_ input: RequestsInput, from newcomer: (caller: Caller, waiter: Waiter)? = nil) {
+        var deliveries: [Delivery] = []
+        state.withLock { state in
+            if let newcomer { state.waiters[newcomer.caller] = newcomer.waiter }
+            // What replicas are given arrives in order: it leaves before anybody else may come.
+            follow(state.requests.take(input, now: clock.now), &state, &deliveries)
+            hasWaiters.store(!state.waiters.isEmpty, ordering: .relaxed)
+        }
+        for delivery in deliveries { deliver(delivery) }
+    }
+
+    private func follow(_ actions: [RequestsAction], _ state: inout State, _ deliveries: inout [Delivery]) {
+        for action in actions {
+            switch action {
+            case .submit(let caller, let request):
+                guard !mailbox.post(.submitted(request)) else { continue }
+                follow(state.requests.take(.turnedAway(caller), now: clock.now), &state, &deliveries)
+            case .changeMembers(let id, let change): mailbox.post(.changeMembers(id, change))
+            case .chooseState(let id, let node): mailbox.post(.chooseState(id, node))
+            case .abandon(let id): mailbox.post(.abandoned(id))
+            case .transferLeadership(let node): mailbox.post(.transferLeadership(to: node))
+            case .takeBack(let command), .schedule(let command): mailbox.post(.scheduled(command))
+            case .pass(let command, let node): deliveries.append(.tell(.schedule(group: group, command), to: node))
+            case .dismiss(let id, let node): deliveries.append(.tell(.dismiss(group: group, id), to: node))
+            case .wake(let node) where node == link?.node: mailbox.post(.wake)
+            case .wake(let node): deliveries.append(.tell(.wake(group: group), to: node))
+            case .ask(let id): mailbox.post(.read(id))
+            case .forward(let caller, let journey, let node, let errand):
+                let ticket = RequestTicket()
+                state.journeys[caller] = ticket
+                deliveries.append(.forward(caller, journey: journey, to: node, errand, ticket))
+            case .withdraw(let caller):
+                if let ticket = state.journeys[caller] { deliveries.append(.withdraw(ticket)) }
+            case .answer(let caller, let outcome):
+                if !state.journeys.isEmpty { state.journeys[caller] = nil }
+                guard let waiter = state.waiters.removeValue(forKey: caller) else { continue }
+                deliveries.append(.answer(waiter, outcome))
+            case .letRead(let caller, let may):
+                guard case .reader(let reader)? = state.waiters.removeValue(forKey: caller) else { continue }
+                deliveries.append(.letRead(reader, may))
+            }
+        }
+    }
+
+    private func deliver(_ delivery: Delivery) {
+        switch delivery {
+        case .answer(.caller(let continuation), let outcome): continuation.resume(returning: outcome)
+        case .answer(.peer(let incoming), let outcome): incoming.reply(ForwardedAnswer.encode(outcome))
+        case .answer(.reader(let reader), _): reader.resume(returning: false)
+        case .letRead(let reader, let may): reader.resume(returning: may)
+        case .forward(let caller, let journey, let node, let errand, let ticket):
+            forward(errand, to: node, as: ticket) { [self] in take(.returned(caller, journey: journey, $0)) }
+        case .withdraw(let ticket): link?.cancel(ticket)
+        case .tell(let request, let node):
+            link?.ask(request.encoded(), of: node, timeout: .seconds(5), as: RequestTicket()) { _ in }
+        }
+    }
+
+    // MARK: Other nodes
+
+    /// Answers of more bytes are not read on the transport's thread.
+    private static let largeAnswer = 64 << 10
+
+    private func forward(
+        _ errand: ForwardedLeaderRequest,
+        to node: NodeID,
+        as ticket: RequestTicket,
+        _ finish: @escaping @Sendable (RequestOutcome) -> Void
+    ) {
+        guard let link else { preconditionFailure("a node that is alone has nobody to ask") }
+        // The desk keeps the time; this only ends what it has forgotten.
+        let timeout = Duration.milliseconds(errand.timeout) + .seconds(1)
+        let payload = ForwardedRequest.errand(group: group, errand).encoded()
+        link.ask(payload, of: node, timeout: timeout, as: ticket) { result in
+            guard case .success(let bytes) = result, bytes.count > Self.largeAnswer else {
+                return finish(ForwardedAnswer.outcome(result, of: node, by: link.schema.catalogue))
+            }
+            Task { finish(ForwardedAnswer.outcome(result, of: node, by: link.schema.catalogue)) }
+        }
+    }
+}

@@ -1,0 +1,120 @@
+import Identifiers
+import Logging
+import Synchronization
+
+/// Notices that a group's time is ahead of the clocks, as it is after a server has run with a clock that was ahead:
+/// group time never goes back, so timers, time-outs and long polls stand still until the clock gets there.
+final class TimeCheck: Sendable {
+    /// Clocks of a cluster may differ by half a second; what is below this nobody notices.
+    static let limitMilliseconds: Int64 = 2_000
+
+    private struct State {
+        var finding = TimeFinding.agrees
+        var group: GroupID = 0
+    }
+
+    private let clock: NodeClock
+    /// How far the operator lets this node's time be ahead.
+    private let allowed: Int64
+    private let runners: [GroupRunner]
+    private let logger: Logger
+    private let state = Mutex(State())
+
+    init(clock: NodeClock, allowed: Int64, runners: [GroupRunner], logger: Logger) {
+        self.clock = clock
+        self.allowed = allowed
+        self.runners = runners
+        self.logger = logger
+    }
+
+    /// Compares the clocks, and logs what has changed.
+    func look() {
+        var worst = State()
+        for runner in runners where runner.isHosted {
+            let time = runner.view.withLock { $0.groupTime }
+            let finding = TimeFinding(groupTime: time, nodeTime: clock.now, wallTime: NodeClock.wall, allowed: allowed)
+            if finding.weight > worst.finding.weight { worst = State(finding: finding, group: runner.group) }
+        }
+        let before = state.withLock { state in
+            defer { state = worst }
+            return state.finding
+        }
+        guard before.weight != worst.finding.weight else { return }
+        switch worst.finding {
+        case .agrees: logger.notice("the time of the groups agrees with the clock again")
+        case .standsStill: logger.critical("\(text(worst.finding) ?? "")", metadata: ["group": "\(worst.group)"])
+        case .willStandStill: logger.error("\(text(worst.finding) ?? "")", metadata: ["group": "\(worst.group)"])
+        }
+    }
+
+    /// Why timers do not run now, if they do not; what is only to come is in the log.
+    var trouble: String? {
+        let finding = state.withLock { $0.finding }
+        guard case .standsStill = finding else { return nil }
+        return text(finding)
+    }
+
+    private func text(_ finding: TimeFinding) -> String? {
+        switch finding {
+        case .agrees: nil
+        case .standsStill(let ahead):
+            "time stands still for \(TimeCheck.words(ahead)): this server has run with a clock that was ahead, and "
+                + "timers, "
+                + "time-outs and long polls wait until the clock gets there. Correct the clock if it is wrong now; "
+                + "else "
+                + "wait, restore a backup, or let time go on from there: restart with --clock-ahead "
+                + "\(TimeCheck.option(ahead + allowed))"
+        case .willStandStill(let ahead):
+            "the wall clock is \(TimeCheck.words(ahead)) behind the time this server goes by: it was set back while "
+                + "the "
+                + "server ran. Correct it if it is wrong now; else timers stand still for that long after the next "
+                + "start, "
+                + "unless that is made with --clock-ahead \(TimeCheck.option(ahead + allowed))"
+        }
+    }
+
+    /// Whole seconds, rounded up.
+    private static func option(_ milliseconds: Int64) -> String { "\((milliseconds + 999) / 1_000)s" }
+
+    private static func words(_ milliseconds: Int64) -> String {
+        let seconds = (milliseconds + 999) / 1_000
+        if seconds < 120 { return "\(seconds) s" }
+        if seconds < 7_200 { return "\(seconds / 60) min" }
+        return seconds < 172_800 ? "\(seconds / 3_600) h" : "\(seconds / 86_400) days"
+    }
+}
+
+/// How a group's time relates to the clocks.
+enum TimeFinding: Equatable {
+    case agrees
+    /// It is ahead of the time the node goes by, by so many milliseconds.
+    case standsStill(Int64)
+    /// The node's own time is ahead of the wall clock, by which the next start will go.
+    case willStandStill(Int64)
+
+    /// - Parameters:
+    ///   - groupTime: of the last entry; 0 if there is none.
+    ///   - nodeTime: what the node takes the time to be.
+    ///   - wallTime: what the wall clock shows.
+    ///   - allowed: how far the node's time was told to be ahead of the wall clock.
+    init(groupTime: GroupTime, nodeTime: WallTime, wallTime: WallTime, allowed: Int64) {
+        let limit = TimeCheck.limitMilliseconds
+        let aheadOfNode = groupTime - GroupTime(by: nodeTime)
+        let aheadOfWall = groupTime - GroupTime(by: wallTime) - allowed
+        if aheadOfNode > limit {
+            self = .standsStill(aheadOfNode)
+        } else if aheadOfWall > limit {
+            self = .willStandStill(aheadOfWall)
+        } else {
+            self = .agrees
+        }
+    }
+
+    var weight: Int {
+        switch self {
+        case .agrees: 0
+        case .willStandStill: 1
+        case .standsStill: 2
+        }
+    }
+}

@@ -1,0 +1,65 @@
+/// Whether a node may lead: several things may speak against it, each by itself.
+package struct LeaderEligibility: Sendable {
+    package enum Objection: Hashable, Sendable {
+        /// The clock differs from the others'.
+        case clock
+        /// There is no space on the disk.
+        case space
+        /// Writes to the disk do not return.
+        case disk
+        /// Another node has this one's identity.
+        case identity
+    }
+
+    /// What a comparison of clocks has changed.
+    package struct ClockVerdict: Hashable, Sendable {
+        /// How far this node is behind the median of all, in milliseconds.
+        package var offset: Int64
+        package var agrees: Bool
+        /// Whether an operator should hear of it.
+        package var isNews: Bool
+    }
+
+    /// A node that is further off than this, in milliseconds, may not lead; it may again once it is within half of it.
+    private static let clockLimit: Int64 = 500
+
+    private var objections: Set<Objection>
+    /// Whether the clock was ever compared.
+    package private(set) var isClockKnown: Bool
+
+    /// - Parameter isClockKnown: whether there is nobody to compare the clock with. Else this node does not lead until
+    ///   it has been: a group's time that was once too far ahead stands still until the others' clocks get there.
+    package init(isClockKnown: Bool) {
+        self.isClockKnown = isClockKnown
+        objections = isClockKnown ? [] : [.clock]
+    }
+
+    package var mayLead: Bool { objections.isEmpty }
+
+    /// - Returns: whether the node may lead, if that has changed.
+    package mutating func set(_ objection: Objection, isRaised: Bool) -> Bool? {
+        let before = mayLead
+        if isRaised { objections.insert(objection) } else { objections.remove(objection) }
+        return before == mayLead ? nil : mayLead
+    }
+
+    /// Compares the clock with the others'.
+    ///
+    /// - Parameter offsets: how far each peer's clock is ahead of this node's, in milliseconds.
+    /// - Returns: what is to be done about the objection `clock`; nil when all stays as it is.
+    package mutating func compareClocks(_ offsets: [Int64]) -> ClockVerdict? {
+        let agreed = !objections.contains(.clock)
+        let (offset, agrees) = Self.judge(offsets, agreed: agreed)
+        guard !offsets.isEmpty, agrees != agreed || !isClockKnown else { return nil }
+        defer { isClockKnown = true }
+        return ClockVerdict(offset: offset, agrees: agrees, isNews: isClockKnown || !agrees)
+    }
+
+    private static func judge(_ offsets: [Int64], agreed: Bool) -> (offset: Int64, agrees: Bool) {
+        let all = (offsets + [0]).sorted()
+        // Of two clocks nobody knows which is wrong, so neither is blamed.
+        guard all.count >= 3 else { return (0, true) }
+        let median = all[all.count / 2]
+        return (median, abs(median) <= (agreed ? clockLimit : clockLimit / 2))
+    }
+}

@@ -1,0 +1,160 @@
+import Identifiers
+import StateMachine
+
+/// The workers of a node who want the same, and what the node knows of each group for them. While one of them waits,
+/// every group is watched, is being asked, or rests for a moment. A watch is answered when there *is* work, not when
+/// some comes, so nothing depends on what is believed here.
+struct WorkerQueue: Sendable {
+    typealias Worker = WaitingWorkers.Worker
+
+    private struct Source {
+        /// Nil while no watch is in the group.
+        var watchedSince: WallTime?
+        /// How many more workers may be sent there.
+        var credit = 0
+        /// How many are there.
+        var looks = 0
+        /// Whether the last one got all that it asked for.
+        var wasFull = false
+    }
+
+    /// How long a group is left alone after a failure, in milliseconds.
+    private static let rest: Int64 = 250
+    /// A watch that ends sooner with nothing was not let wait; sent again at once, it would go round and round.
+    private static let shortestWatch: Int64 = 1_000
+    /// At most so many ask in vain when a backlog ends, beside those on their way.
+    private static let creditLimit = 32
+    /// Of so many workers one goes to another node, if groups here and there have work.
+    private static let farShare = 4
+
+    let id: UInt64
+    let watch: Command
+    /// The youngest that has been here.
+    private(set) var lastWorker: Worker = 0
+    /// The oldest first.
+    private var waiting: [Worker] = []
+    private var looking: [Worker: GroupID] = [:]
+    /// By the number of the group, less one.
+    private var sources: [Source] = []
+    /// Groups that get a watch as soon as somebody waits.
+    private var unwatched: [GroupID] = []
+    /// The first to end first.
+    private var resting: [(group: GroupID, until: WallTime)] = []
+    /// Groups with credit, in turn: those that this node leads, and the others.
+    private var near: [GroupID] = []
+    private var far: [GroupID] = []
+    /// How often in a row a group of another node was passed over.
+    private var passedOver = 0
+
+    init(id: UInt64, watch: Command) {
+        self.id = id
+        self.watch = watch
+    }
+
+    var isUnused: Bool { waiting.isEmpty && looking.isEmpty }
+
+    /// Those that are in groups.
+    var watches: [WaitingWorkers.Watch] {
+        GroupCounts.groups(sources.count).filter { self[$0].watchedSince != nil }
+            .map { WaitingWorkers.Watch(line: id, group: $0) }
+    }
+
+    private subscript(group: GroupID) -> Source {
+        get { sources[Int(group.rawValue) - 1] }
+        set { sources[Int(group.rawValue) - 1] = newValue }
+    }
+
+    // MARK: What happens
+
+    /// One that has asked in vain gets its place back.
+    mutating func enter(_ worker: Worker) {
+        let place = worker > lastWorker ? nil : waiting.firstIndex { $0 > worker }
+        waiting.insert(worker, at: place ?? waiting.count)
+        lastWorker = max(lastWorker, worker)
+    }
+
+    /// - Returns: whether it was waiting.
+    mutating func leave(_ worker: Worker) -> Bool {
+        guard let place = waiting.firstIndex(of: worker) else { return false }
+        waiting.remove(at: place)
+        return true
+    }
+
+    mutating func watched(_ group: GroupID, _ hint: WaitingWorkers.Hint, isLedHere: Bool, now: WallTime) {
+        guard let since = self[group].watchedSince else { return }
+        self[group] = Source()
+        switch hint {
+        case .ask: grant(1, to: group, isLedHere: isLedHere)
+        case .nothing where now - since >= Self.shortestWatch: unwatched.append(group)
+        case .nothing, .failed: resting.append((group, now + Self.rest))
+        }
+    }
+
+    mutating func looked(_ worker: Worker, _ finding: WaitingWorkers.Finding, isLedHere: Bool, now: WallTime) {
+        guard let group = looking.removeValue(forKey: worker) else { return }
+        self[group].looks -= 1
+        switch finding {
+        case .full:
+            // Twice as many go with each round while the backlog lasts. One full answer is no backlog yet.
+            grant(self[group].wasFull ? 2 : 1, to: group, isLedHere: isLedHere)
+            self[group].wasFull = true
+        case .gaveUp: grant(1, to: group, isLedHere: isLedHere)
+        case .partial, .nothing, .failed:
+            if self[group].credit > 0 {
+                near.removeAll { $0 == group }
+                far.removeAll { $0 == group }
+            }
+            self[group] = Source(looks: self[group].looks)
+            guard self[group].looks == 0 else { return }
+            if finding == .failed { resting.append((group, now + Self.rest)) } else { unwatched.append(group) }
+        }
+    }
+
+    private mutating func grant(_ credit: Int, to group: GroupID, isLedHere: Bool) {
+        if self[group].credit == 0 {
+            if isLedHere { near.append(group) } else { far.append(group) }
+        }
+        self[group].credit = min(self[group].credit + credit, Self.creditLimit)
+    }
+
+    // MARK: What follows
+
+    /// Whether `proceed` has something to do although nothing has happened here.
+    func isDue(groups: Int, now: WallTime) -> Bool {
+        !waiting.isEmpty && (sources.count < groups || (resting.first?.until ?? .max) <= now)
+    }
+
+    /// Watches go out even if every worker can be sent somewhere: a backlog in one group must not hide the others.
+    mutating func proceed(groups: Int, now: WallTime, _ actions: inout [WaitingWorkers.Action]) {
+        guard !waiting.isEmpty else { return }
+        while sources.count < groups {
+            sources.append(Source())
+            unwatched.append(GroupID(UInt32(sources.count)))
+        }
+        while let first = resting.first, first.until <= now { unwatched.append(resting.removeFirst().group) }
+        for group in unwatched {
+            self[group].watchedSince = now
+            actions.append(.watch(WaitingWorkers.Watch(line: id, group: group), watch))
+        }
+        unwatched.removeAll(keepingCapacity: true)
+        while !waiting.isEmpty, let group = nextGroup() {
+            let worker = waiting.removeFirst()
+            looking[worker] = group
+            actions.append(.look(worker, in: group))
+        }
+    }
+
+    /// Uses one credit of the group whose turn it is.
+    private mutating func nextGroup() -> GroupID? {
+        guard !near.isEmpty || !far.isEmpty else { return nil }
+        let isNear = !near.isEmpty && (far.isEmpty || passedOver < Self.farShare - 1)
+        passedOver = isNear && !far.isEmpty ? passedOver + 1 : 0
+        let group = isNear ? near.removeFirst() : far.removeFirst()
+        self[group].credit -= 1
+        self[group].looks += 1
+        if self[group].credit > 0 {
+            if isNear { near.append(group) } else { far.append(group) }
+        }
+        return group
+    }
+}
