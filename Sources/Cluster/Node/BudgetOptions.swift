@@ -1,8 +1,8 @@
 package import ReplicaCore
 
-/// What an operator may set of the work that each instance may do by itself.
+/// The operator's settings for the background work budget of each instance.
 package struct BudgetOptions: Sendable {
-    /// What each of them may be.
+    /// The allowed range of each setting.
     package static let bounds = (
         burst: InstanceBudget.burstBounds, perSecond: InstanceBudget.perSecondBounds, total: InstanceBudget.totalBounds
     )
@@ -13,7 +13,7 @@ package struct BudgetOptions: Sendable {
 
     package let value: InstanceBudget
 
-    /// Nil for what is out of bounds.
+    /// Returns nil if a value is out of range.
     package init?(burst: Int64, perSecond: Int64, total: Int64) {
         guard let value = InstanceBudget(burst: burst, perSecond: perSecond, total: total) else { return nil }
         self.value = value

@@ -12,14 +12,14 @@ import JSON
 /// Formatting writes this file first and `identity` last. A folder with the first and without the second was never
 /// used, and may be formatted again.
 extension ClusterSettings {
-    /// The layout this version writes. It reads this one only.
+    /// The only layout version that this release reads and writes.
     package static let version: Int64 = 1
     package static let fileName = "cluster"
     static let bytesLimit = 64 << 10
 
-    /// What a folder says about its cluster; nil if it is that of a single node, or not there yet.
+    /// Loads a folder's cluster settings; nil for a single server or a folder that does not exist.
     ///
-    /// - Throws: `DataFolderError` if the file is damaged, does not fit the folder's identity, or is newer.
+    /// - Throws: `DataFolderError` if the file is damaged, does not match the folder's identity, or is newer.
     package static func load(folder: String) throws -> ClusterSettings? {
         let path = "\(folder)/\(fileName)"
         guard let bytes = try DataFolder.readFile(path, limit: bytesLimit) else { return nil }
@@ -37,12 +37,12 @@ extension ClusterSettings {
         return settings
     }
 
-    /// Formats a data folder that is new or empty. All or nothing, whatever happens meanwhile.
+    /// Formats a data folder that is new or empty. Atomic, even across a crash.
     ///
     /// - Throws: `DataFolderError` if the folder holds data, is in use, or cannot be written.
     package static func initialize(folder: String, settings: ClusterSettings) throws {
         try settings.check()
-        // A folder that is in use says so; one that is refused is left as it is.
+        // A folder in use must fail with the lock's error, and a refused folder must stay unchanged.
         if access("\(folder)/lock", F_OK) != 0 { try checkUnused(folder) }
         try DataFolder.checkFormat(folder)
         try settings.checkOwner(folder)
@@ -56,17 +56,18 @@ extension ClusterSettings {
         try DataFolder.writeFormatIfMissing(folder)
         let text = String(decoding: settings.encoded(), as: UTF8.self) + "\n"
         try DataFolder.writeDurably(text, to: fileName, in: folder)
-        // Where the folder above cannot be written, an emptied folder will not be noticed.
+        // Best effort: if the parent folder is not writable, an emptied folder will go unnoticed.
         try? settings.owner.keep(of: folder)
         try DataFolder.writeIdentity(folder, cluster: settings.clusterID, node: settings.nodeID, marks: [.cluster])
     }
 
     var owner: FolderOwner { FolderOwner(clusterID: clusterID, nodeID: nodeID) }
 
-    /// A founder that has lost its data has lost its promises with it, and must not make them anew.
+    /// A founder that has lost its data has also lost its votes and acknowledgements, so it must not be formatted
+    /// again.
     private func checkOwner(_ folder: String) throws {
         guard origin == .founder, FolderOwner.read(of: folder) == owner else { return }
-        // A formatting that was interrupted has kept the note and nothing else.
+        // An interrupted formatting wrote the note, but the node never ran.
         guard access("\(folder)/\(Self.fileName)", F_OK) != 0 else { return }
         throw DataFolderError(
             "Expected a node that was never there before, but '\(FolderOwner.path(of: folder))' says that node "
@@ -85,7 +86,7 @@ extension ClusterSettings {
         return try load(folder: folder) != nil
     }
 
-    /// Says why a folder cannot be formatted, without touching it.
+    /// Throws if the folder already holds data. Changes nothing.
     package static func checkUnused(_ folder: String) throws {
         guard DataFolder.isFormatted(folder) || access("\(folder)/log", F_OK) == 0 else { return }
         if let settings = try? load(folder: folder) {
@@ -101,7 +102,7 @@ extension ClusterSettings {
         )
     }
 
-    /// A path as seen from the root, so that it stays right when the node is started elsewhere.
+    /// Makes a path absolute, so that it stays valid when the node starts in another working directory.
     package static func absolute(_ path: String) throws -> String {
         if path.hasPrefix("/") { return path }
         guard let current = getcwd(nil, 0) else {
@@ -130,7 +131,7 @@ extension ClusterSettings {
             writer.endObject()
         }
         writer.endArray()
-        // Versions that know of one group only read the settings of such a cluster.
+        // Omitted for one group, so that releases without groups can still read the settings.
         if groups > 1 { writer.member("groups", groups) }
         writer.endObject()
         return writer.bytes
@@ -203,7 +204,7 @@ extension ClusterSettings {
     }
 }
 
-/// The members of a JSON object, each read once; what is left over at the end is refused.
+/// Reads the members of a JSON object, and rejects unknown ones at the end.
 private struct StrictFields {
     private let name: String
     private let object: JSONObject

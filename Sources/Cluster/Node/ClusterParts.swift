@@ -6,7 +6,7 @@ import Logging
 import StateMachine
 import StateStore
 
-/// What a node of a cluster has beside what a node that is alone has, too.
+/// The parts that a cluster node has in addition to those of a single server.
 struct ClusterParts: Sendable {
     let settings: ClusterSettings
     let link: ClusterLink
@@ -92,7 +92,7 @@ struct ClusterParts: Sendable {
 }
 
 extension ClusterSettings {
-    /// How the node of this folder talks to the others.
+    /// The transport settings of this folder's node.
     func transportConfiguration(of folder: DataFolder, catalogue: Catalogue) -> TransportConfiguration {
         TransportConfiguration(
             node: NodeID(folder.identity.nodeID),

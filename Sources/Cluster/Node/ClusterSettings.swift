@@ -1,7 +1,7 @@
 package import Gateway
 import ReplicaCore
 
-/// A node and where the others reach it.
+/// A node and its advertised address.
 package struct ClusterMember: Hashable, Sendable {
     package var node: UInt64
     package var address: NodeAddress
@@ -12,20 +12,20 @@ package struct ClusterMember: Hashable, Sendable {
     }
 }
 
-/// What a data folder that was formatted for a cluster says about its node. The members it names are those of the
-/// moment of formatting; who is a member now is replicated state.
+/// The settings of a data folder that was formatted for a cluster. `members` is the list at the time of formatting; the
+/// current membership is replicated state.
 package struct ClusterSettings: Hashable, Sendable {
-    /// How the node came to its cluster.
+    /// How the node became a member.
     package enum Origin: String, Hashable, Sendable {
-        /// The cluster began with it: `members` are all founders, this node among them. All founders name the same.
+        /// It founded the cluster. `members` lists all founders, including this node, and is the same on each.
         case founder
-        /// It was added to a running cluster and begins empty: `members` are those it knew then, without this node.
+        /// It joined a running cluster and starts empty. `members` lists the nodes at that time, without this one.
         case joiner
         /// It was a single server, and has kept its data: `members` is this node alone.
         case single
     }
 
-    /// More members than this are taken for a mistake.
+    /// A longer list of members is treated as a mistake.
     package static let memberLimit = Membership.memberLimit
     /// Clients of Camunda 8 read node ids as 32-bit integers.
     package static let nodeIDs: ClosedRange<UInt64> = 1...UInt64(Int32.max)
@@ -37,7 +37,7 @@ package struct ClusterSettings: Hashable, Sendable {
     package var certificates: String
     /// Where the other nodes reach this one.
     package var address: NodeAddress
-    /// Where this node listens for the others; differs from `address` behind address translation, or to listen on all.
+    /// The address to bind. Differs from `address` behind NAT, or to listen on all interfaces.
     package var listen: NodeAddress
     package var origin: Origin
     /// Sorted by node.
@@ -97,7 +97,7 @@ package struct ClusterSettings: Hashable, Sendable {
         try check()
     }
 
-    /// What an operator should think over, though it is allowed.
+    /// Warnings about settings that are allowed but unwise.
     package var warnings: [String] {
         guard origin == .founder else { return [] }
         let count = members.count
@@ -118,7 +118,7 @@ package struct ClusterSettings: Hashable, Sendable {
         return []
     }
 
-    /// Makes sure that a certificate is this node's.
+    /// Checks that a certificate belongs to this node.
     ///
     /// - Throws: `DataFolderError` if it belongs to another cluster or node.
     package func check(certificateCluster: String, certificateNode: UInt64) throws {
@@ -164,7 +164,7 @@ package struct ClusterSettings: Hashable, Sendable {
         return node
     }
 
-    /// What holds for every cluster, whether the settings were given or read.
+    /// Validates the settings, whether they were given or loaded.
     func check() throws {
         guard Self.isClusterID(clusterID) else {
             throw DataFolderError("Expected a cluster id of 16 hexadecimal digits, but got '\(clusterID.prefix(40))'")

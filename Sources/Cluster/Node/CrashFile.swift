@@ -4,19 +4,18 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Where the marks of the commands under execution lie; the signal handler can use nothing but this.
+/// The mapped crash file. A global, because the signal handler can reach nothing else.
 private nonisolated(unsafe) var crashPage: UnsafeMutableRawPointer?
 
-/// Remembers, across the end of the process, what was being executed when it ended by a fault of its own.
+/// Records what each group was executing when the process crashed.
 ///
-/// The marks lie in a mapped file: writing one costs a few stores, and it survives the process (not the machine, which
-/// is right: a power cut is nobody's fault). Only a trap or a fault signal makes one count, never a kill, and only that
-/// of the thread it comes from: what happens in any other thread is not the fault of what this one executes.
+/// The marks are in a memory-mapped file, so writing one costs a few stores. They survive the process but not a power
+/// cut, which no command causes. A mark counts only after a trap or fault signal in its own thread, never after a kill.
 ///
-/// Layout, little endian: a place for each group, then sixteen records, then what tells the layout. Each of them has
-/// 256 bytes: 0 faulted, 1 kind, 2 times, 3 length of the name, 4 group, 8 id, 16 thread, 24 name.
+/// Layout, little endian: a slot for each group, then sixteen records, then the layout mark. Each has 256 bytes: 0
+/// faulted, 1 kind, 2 times, 3 length of the name, 4 group, 8 id, 16 thread, 24 name.
 final class CrashFile: @unchecked Sendable {
-    // Places of threads are written by the thread each belongs to; records under `lock`.
+    // A group's slot is written only by its thread; records are written under `lock`.
     private enum Offset {
         static let faulted = 0
         static let kind = 1
@@ -33,7 +32,7 @@ final class CrashFile: @unchecked Sendable {
     private static let recordCount = 16
     private static let markPosition = (placeCount + recordCount) * stride
     private static let length = markPosition + stride
-    /// Another number for another layout; the counts of an earlier one are dropped.
+    /// Change this when the layout changes. The counts of another layout are dropped.
     private static let layoutMark: UInt64 = 0x5448_4C57_4352_0004
 
     private let page: UnsafeMutableRawPointer
@@ -61,7 +60,7 @@ final class CrashFile: @unchecked Sendable {
     private static func place(_ number: Int) -> Int { number * stride }
     private static func record(_ number: Int) -> Int { (placeCount + number) * stride }
 
-    /// Counts the crash of the last run, if there was one: what ended processes, with how often it did.
+    /// Counts the previous run's crash, if any, and returns all crash records.
     func takeCrashes() -> [CrashRecord] {
         lock.withLock { _ in
             for number in 0..<CrashFile.placeCount {
@@ -77,7 +76,7 @@ final class CrashFile: @unchecked Sendable {
         }
     }
 
-    /// It is quarantined by now, or gone: the count begins anew.
+    /// Resets the count of an item that is quarantined or gone.
     func forget(_ group: GroupID, _ mark: ExecutionMark) {
         lock.withLock { _ in
             for number in 0..<CrashFile.recordCount {
@@ -90,7 +89,7 @@ final class CrashFile: @unchecked Sendable {
         }
     }
 
-    /// A mark as it is kept: with a name that fits.
+    /// The mark as stored, with its name truncated to fit.
     static func kept(_ mark: ExecutionMark) -> ExecutionMark {
         var kept = mark
         kept.name = ExecutionMark.fitting(mark.name)
@@ -110,7 +109,7 @@ final class CrashFile: @unchecked Sendable {
             page.storeBytes(of: times, toByteOffset: offset + Offset.times, as: UInt8.self)
             return
         }
-        // With all of them taken, one is as good as another.
+        // If all records are in use, overwrite any one.
         let offset = CrashFile.record(free ?? 0)
         write(mark, at: offset)
         page.storeBytes(of: group.rawValue, toByteOffset: offset + Offset.group, as: UInt32.self)
@@ -147,7 +146,7 @@ final class CrashFile: @unchecked Sendable {
         page.storeBytes(of: mark.kind.rawValue, toByteOffset: offset + Offset.kind, as: UInt8.self)
     }
 
-    /// Marks what the thread of a group executes.
+    /// Returns the marker for a group's thread.
     func marker(group: GroupID) -> CrashMarker { CrashMarker(self, group: group) }
 
     fileprivate func begin(_ mark: ExecutionMark, _ group: GroupID, place number: Int) {
@@ -161,7 +160,7 @@ final class CrashFile: @unchecked Sendable {
         page.storeBytes(of: 0, toByteOffset: CrashFile.place(number) + Offset.kind, as: UInt8.self)
     }
 
-    /// Says, as the signal handler does, that the calling thread has met a fault.
+    /// Flags the calling thread's marks as faulted, as the signal handler does.
     func noteFault() { CrashFile.noteFault(page) }
 
     fileprivate static func noteFault(_ page: UnsafeMutableRawPointer) {
@@ -173,8 +172,8 @@ final class CrashFile: @unchecked Sendable {
         }
     }
 
-    /// From now on a trap or fault signal notes that the process ended by itself. Such a signal comes to the thread
-    /// that caused it. The handler only compares and stores a few bytes and lets the signal take its course.
+    /// Installs handlers for traps and fault signals, which are delivered to the thread that caused them. The handler
+    /// only flags that thread's marks and raises the signal again.
     func watchSignals() {
         crashPage = page
         for signal in [SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV] {
@@ -191,7 +190,7 @@ final class CrashFile: @unchecked Sendable {
     }
 }
 
-/// Marks what one group's thread executes, in a place of its own.
+/// Records what a group is executing, in the group's slot of the crash file.
 final class CrashMarker: ExecutionMarker, Sendable {
     private let file: CrashFile
     private let group: GroupID

@@ -6,9 +6,8 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Knows what was found damaged in this node's files, and says so: in the log once, in the metrics, and to whoever asks
-/// whether the node is ready. What belongs to a group with other members is replaced by one of theirs, and the log
-/// is repaired by the scan; the rest stays until an operator has put it right.
+/// Tracks damage found in this node's files, and reports it in the log (once), the metrics and the readiness check. A
+/// group with other members fetches their files, and the scan repairs the log. Other damage needs an operator.
 final class DamageMonitor: Sendable {
     /// What a finding is about.
     enum Subject: Hashable, Sendable {
@@ -33,17 +32,17 @@ final class DamageMonitor: Sendable {
     }
 
     private struct State {
-        /// What is wrong now, in the order of its being found.
+        /// The current findings, oldest first.
         var findings: [(subject: Subject, reason: String)] = []
         var counts: [String: UInt64] = [:]
     }
 
-    /// More of them say nothing more.
+    /// Further findings add no information.
     private static let findingLimit = 200
 
     private let logger: Logger
     private let state = Mutex(State())
-    /// Has the group's files replaced; does nothing for a node that is alone.
+    /// Requests a replacement of the group's files. Does nothing on a single server.
     private let repair: @Sendable (_ group: GroupID, _ reason: String) -> Void
 
     init(logger: Logger, repair: @escaping @Sendable (_ group: GroupID, _ reason: String) -> Void) {
@@ -51,7 +50,7 @@ final class DamageMonitor: Sendable {
         self.repair = repair
     }
 
-    /// Notes a finding. One that is known already is not told again.
+    /// Records a finding. Duplicates are not logged again.
     func note(_ subject: Subject, _ reason: String) {
         let isNew = state.withLock { state in
             let isKnown = state.findings.contains { $0.subject == subject && $0.reason == reason }
@@ -69,9 +68,9 @@ final class DamageMonitor: Sendable {
         if let group = subject.group { repair(group, reason) }
     }
 
-    /// Notes a failure if it is damage.
+    /// Records an error if it indicates damage.
     ///
-    /// - Returns: whether it is.
+    /// - Returns: whether it does.
     @discardableResult
     func note(_ error: any Error, group: GroupID) -> Bool {
         switch error {
@@ -81,7 +80,7 @@ final class DamageMonitor: Sendable {
         case let error as HistoryDamage: note(.history(group: group), error.reason)
         case let error as StateStoreError where error.code == .gap: note(.history(group: group), error.description)
         case let error as RaftLogError where error.code == .corrupted:
-            // The history lacks what it was to have from the log.
+            // The history is missing entries that it should have got from the log.
             note(.history(group: group), error.description)
         case let error as any StorageFailure where error.isDamage: note(.state(group: group), "\(error)")
         default: return false
@@ -89,14 +88,14 @@ final class DamageMonitor: Sendable {
         return true
     }
 
-    /// The page, not who has met it: that is always another.
+    /// Describes the page rather than the operation, so that findings of the same page are equal.
     private static func reason(_ error: SQLiteError) -> String { error.damage?.description ?? error.description }
 
-    /// A group has other files now.
+    /// Clears a group's findings after its files were replaced.
     func replaced(group: GroupID) { remove { $0.group == group } }
 
-    /// All pages of a group's files, or of the log, were looked at, and none was damaged: what was found before has
-    /// been written anew since, or the device has read it wrong once.
+    /// Clears the findings after a full scan found no damage: the pages were rewritten since, or the read error was
+    /// transient.
     func foundSound(_ subject: Subject) { remove { $0 == subject } }
 
     private func remove(where isOver: (Subject) -> Bool) {
@@ -110,7 +109,7 @@ final class DamageMonitor: Sendable {
         }
     }
 
-    /// Why this node is not to be trusted with everything; nil if nothing is damaged.
+    /// A description of the damage; nil if there is none.
     var trouble: String? {
         state.withLock { state in
             guard let first = state.findings.first else { return nil }

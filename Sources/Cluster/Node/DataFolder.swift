@@ -32,18 +32,17 @@ package final class DataFolder: Sendable {
     /// The format of a new folder. It becomes `FolderLevel.formatVersion` when the feature level rises.
     package static let formatVersion = 3
 
-    /// The folder for files that are too many to sync at every start. Whoever writes one there makes it durable.
+    /// The folder for files too numerous to sync at every start. Their writers must sync them.
     package static let bulkFolderName = "objects"
 
     package let path: String
     package let identity: FolderIdentity
-    /// Whether the node had made its log before this start: then it must be there.
+    /// Whether the node created its log before this start. If so, the log must exist.
     let hasLog: Bool
     private let marks: Set<IdentityFile.Mark>
     private let lock: Int32
 
-    /// Opens a folder, and makes it if there is none. What is found in it is made durable before it counts. A folder
-    /// that is refused is left as it is.
+    /// Opens a folder, creating it if needed, and syncs its content before using it. A refused folder stays unchanged.
     package init(path: String) throws {
         self.path = path
         try DataFolder.check(path)
@@ -68,14 +67,14 @@ package final class DataFolder: Sendable {
 
     deinit { close(lock) }
 
-    /// Notes for good that the node has a log. To be called before the first promise leaves the node.
+    /// Durably records that the node has a log. Call it before the node sends its first vote or acknowledgement.
     func noteLog() throws {
         guard !hasLog else { return }
         let file = IdentityFile(identity, marks: marks.union([.log]))
         try DataFolder.writeDurably(file.text + "\n", to: IdentityFile.name, in: path)
     }
 
-    /// What a running node works on.
+    /// The paths that must keep their inodes while the node runs.
     var place: FolderInodes {
         FolderInodes(
             [path] + ["lock", "identity", "log", "log/lock", "state", "history"].map { "\(path)/\($0)" }
@@ -88,7 +87,7 @@ package final class DataFolder: Sendable {
         return folder
     }
 
-    /// Bytes that can still be written, and bytes in all, of the file system.
+    /// The available and total bytes of the file system.
     package func space() -> (available: UInt64, total: UInt64)? { Self.space(at: path) }
 
     /// The same for the file system of any path.
@@ -99,7 +98,7 @@ package final class DataFolder: Sendable {
         return (UInt64(facts.f_bavail) * block, UInt64(facts.f_blocks) * block)
     }
 
-    /// Makes a folder and those above it, durably.
+    /// Creates a folder and its parents, durably.
     static func makeFolder(_ path: String) throws {
         var partial = ""
         var above = path.hasPrefix("/") ? "/" : "."
@@ -108,7 +107,7 @@ package final class DataFolder: Sendable {
             defer { above = partial }
             if partial == "/" { continue }
             if mkdir(partial, 0o750) == 0 {
-                // Where the folder above cannot be opened, nothing more can be done for it.
+                // Best effort: the parent may not be readable.
                 _ = syncFolder(above)
             } else if errno != EEXIST {
                 throw DataFolderError("Expected to make the folder '\(partial)', but got: \(lastError())")
@@ -140,7 +139,7 @@ package final class DataFolder: Sendable {
         return flock(descriptor, LOCK_SH | LOCK_NB) != 0
     }
 
-    /// Writes into the lock's file who holds it, for whoever finds the folder in use.
+    /// Writes the process id into the lock file, for the error message of other processes.
     static func noteHolder(_ lock: Int32) {
         let text = "\(getpid())"
         _ = ftruncate(lock, 0)
@@ -151,7 +150,7 @@ package final class DataFolder: Sendable {
 // MARK: - Checks
 
 extension DataFolder {
-    /// Says why a folder cannot be opened, without touching it.
+    /// Throws if the folder cannot be opened. Changes nothing.
     static func check(_ path: String) throws {
         try checkFormat(path)
         guard let file = try readIdentity(path) else {
@@ -212,7 +211,7 @@ extension DataFolder {
         try FolderOwner.checkEmpty(path)
     }
 
-    /// Whoever has promised something and has forgotten it must not promise the opposite.
+    /// A node that has lost its log must not start: it could contradict its own votes and acknowledgements.
     private static func checkLog(_ path: String, _ file: IdentityFile) throws {
         guard file.marks.contains(.log), !SegmentRaftLog.isThere(in: "\(path)/log") else { return }
         let what =
@@ -241,7 +240,7 @@ extension DataFolder {
 
     // MARK: Identity
 
-    /// Who a folder says it is; nil if it was never formatted.
+    /// The folder's identity; nil if it was never formatted.
     static func readIdentity(_ path: String) throws -> IdentityFile? {
         guard isFormatted(path) else { return nil }
         let text = readText("\(path)/\(IdentityFile.name)") ?? ""
@@ -254,12 +253,12 @@ extension DataFolder {
         return file
     }
 
-    /// Makes the folder that of a new server of its own.
+    /// Creates the identity of a new single server.
     private static func makeIdentity(_ path: String) throws -> IdentityFile {
         try writeIdentity(path, cluster: String(UInt64.random(in: 1 << 60 ... .max), radix: 16), node: 1, marks: [])
     }
 
-    /// Gives a folder its identity, once and for all.
+    /// Writes a folder's permanent identity.
     @discardableResult
     static func writeIdentity(
         _ path: String,
@@ -274,6 +273,6 @@ extension DataFolder {
         return file
     }
 
-    /// Whether the folder has its identity, which is the last step of making it.
+    /// Whether the folder has an identity, which formatting writes last.
     static func isFormatted(_ path: String) -> Bool { access("\(path)/\(IdentityFile.name)", F_OK) == 0 }
 }

@@ -2,7 +2,7 @@ import Logging
 import ReplicaCore
 import Synchronization
 
-/// Looks at the space that is left on the disk, and does what `SpaceLimit` says.
+/// Checks the free disk space and applies the verdict of `SpaceLimit`.
 final class DiskSpaceMonitor: Sendable {
     private let folder: DataFolder
     private let runners: [GroupRunner]

@@ -1,8 +1,8 @@
 import StateStore
 import Synchronization
 
-/// Instances that ended lately, on their way from a group's thread to that of its history. What finds no room waits in
-/// the state.
+/// Passes recently ended instances from a group's thread to its history's thread. When the queue is full, instances
+/// stay in the state.
 final class EndedQueue: Sendable {
     private static let limit = 4_000
     private static let byteLimit = 32 << 20
@@ -11,18 +11,18 @@ final class EndedQueue: Sendable {
         var ended: [EndedInstances] = []
         var count = 0
         var byteCount = 0
-        /// Of the state that they come from.
+        /// The generation of the state that they come from.
         var generation: UInt64 = 0
     }
 
     private let content = Mutex(Content())
 
-    /// For so many instances.
+    /// The number of further instances that fit.
     var room: Int { content.withLock { $0.byteCount < Self.byteLimit ? Self.limit - $0.count : 0 } }
 
     func post(_ ended: EndedInstances, generation: UInt64) {
         content.withLock { content in
-            // Those of another state are of no use any more.
+            // Instances from a replaced state are obsolete.
             if content.generation != generation { content = Content(generation: generation) }
             content.ended.append(ended)
             content.count += ended.keys.count

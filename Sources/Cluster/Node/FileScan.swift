@@ -7,28 +7,27 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Reads all files of the state, the history and the log in the background, slowly, and compares every page with its
-/// sum and every state's rows with its digest: what nobody asks for is found before it is needed, while the others
-/// still have it. On a thread of its own.
+/// Slowly reads all state, history and log files on a background thread, verifying each page's checksum and each
+/// state's digest. This finds damage in unused data while other replicas can still repair it.
 final class FileScan: Sendable {
-    /// What a group's files are now.
+    /// Returns each group's current files.
     typealias Sources = @Sendable () -> [GroupID: SnapshotExchange.Source]
 
     struct Pace: Sendable {
         /// 2 MiB a second: a gibibyte in nine minutes, for less than a hundredth of one core.
         var bytesPerSecond = 2 << 20
-        /// From the beginning of one pass to that of the next, at least.
+        /// The minimum time between the starts of two passes.
         var secondsBetweenPasses = 60.0
-        /// For each second that rows are read, so many are waited.
+        /// Seconds to pause for each second spent reading rows.
         var rowsRest = 4.0
-        /// How long the reading of rows may last: as long as it does, the state's write-ahead log cannot begin anew.
+        /// The time limit for reading rows, because the state's write-ahead log cannot be reset meanwhile.
         var rowsSeconds = 5.0
     }
 
     struct Progress: Sendable {
         var passes: UInt64 = 0
         var bytes: UInt64 = 0
-        /// Of the present pass.
+        /// Bytes of the current pass.
         var bytesOfPass: UInt64 = 0
         var bytesOfLastPass: UInt64 = 0
         var secondsOfLastPass = 0.0
@@ -36,10 +35,10 @@ final class FileScan: Sendable {
 
     private struct Stopped: Error {}
 
-    /// Rows of a larger state are not summed up.
+    /// The digest of a larger state is not verified.
     private static let summedBytes: Int64 = 128 << 20
     private static let rowsPerStep = 500
-    /// How long a pass waits for groups to let go of entries that cannot be read. The next one goes on with it.
+    /// How long a pass waits for groups to compact unreadable entries. The next pass continues the repair.
     private static let repairSeconds = 30
 
     private let log: any DurableLog
@@ -79,14 +78,14 @@ final class FileScan: Sendable {
 
     // MARK: A pass
 
-    /// Looks at every file once.
+    /// Scans every file once.
     private func pass() throws {
         let started = ContinuousClock.now
         known.withLock { $0.bytesOfPass = 0 }
         let all = sources().sorted { $0.key < $1.key }
         for (group, source) in all {
             try scan(group, source)
-            // To open the files of a small group costs more than to read them.
+            // Opening a small group's files costs more than reading them.
             if NodeGroups.areMany(all.count), !signal.rest(seconds: 0.5) { throw Stopped() }
         }
         try scanLog()
@@ -137,7 +136,7 @@ final class FileScan: Sendable {
         for finding in findings { damages.note(subject, finding) }
     }
 
-    /// Compares the pages of a database with their sums, and its write-ahead file with itself.
+    /// Verifies the page checksums of a database and its write-ahead file.
     private func findings(in path: String, vfs: String?) throws -> [String] {
         guard let file = try StoredFile(database: path, vfs: vfs) else { return [] }
         let result = try PageInspection.inspect(file, path: path, pause: pause) { Thread.sleep(forTimeInterval: 0.05) }
@@ -164,7 +163,7 @@ final class FileScan: Sendable {
         return nil
     }
 
-    // MARK: Pace
+    // MARK: Throttling
 
     private func pause(_ bytes: Int) throws {
         known.withLock { progress in

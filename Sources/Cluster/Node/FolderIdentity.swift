@@ -1,8 +1,8 @@
-/// Who wrote a data folder. Drawn once, when the folder is made.
+/// Identifies a data folder. Generated once, when the folder is created.
 package struct FolderIdentity: Hashable, Sendable {
     package var clusterID: String
     package var nodeID: UInt64
-    /// Tells this folder from any other, also from an earlier one of the same node.
+    /// Distinguishes this folder from all others, including earlier folders of the same node.
     package var directoryID: UInt64
 }
 
@@ -13,9 +13,9 @@ package struct FolderIdentity: Hashable, Sendable {
 /// ```
 struct IdentityFile: Hashable {
     enum Mark: String, CaseIterable {
-        /// The folder is that of a cluster's node: without the file `cluster` it must not run as a server of its own.
+        /// The folder belongs to a cluster node, and must not run as a single server if the file `cluster` is lost.
         case cluster
-        /// The node has made its log, and may have promised what is in it: without that log it must not begin anew.
+        /// The node has created its log, and must not start if that is lost.
         case log
     }
 
@@ -29,7 +29,7 @@ struct IdentityFile: Hashable {
         self.marks = marks
     }
 
-    /// Nil for text of another form.
+    /// Returns nil for malformed text.
     init?(text: String) {
         let parts = text.split(separator: " ")
         guard parts.count >= 3, let node = UInt64(parts[1]), let directory = UInt64(parts[2], radix: 16) else {

@@ -1,7 +1,7 @@
 import Glibc
 
-/// Which files and folders a running node works on, by device and number: its data folder may be removed, replaced or
-/// unmounted while it runs, and then what it writes is lost with its last open file.
+/// The device and inode numbers of a running node's files. Detects that the data folder was removed, replaced or
+/// unmounted, after which writes would be lost when the files are closed.
 struct FolderInodes: Sendable {
     private struct TrackedPath {
         var path: String
@@ -11,7 +11,7 @@ struct FolderInodes: Sendable {
 
     private var spots: [TrackedPath] = []
 
-    /// Remembers what is at these paths; what is not there is not watched.
+    /// Records the inodes of these paths. Missing paths are ignored.
     init(_ paths: [String]) {
         for path in paths {
             var facts = stat()
@@ -20,12 +20,12 @@ struct FolderInodes: Sendable {
         }
     }
 
-    /// What has changed, in words for the operator; nil as long as everything is where it was.
+    /// A message for the operator if a path is gone or has another inode; otherwise nil.
     func loss() -> String? {
         for spot in spots {
             var facts = stat()
             guard stat(spot.path, &facts) == 0 else {
-                // A path that cannot be looked at for another reason says nothing.
+                // Other errors do not prove that the path is gone.
                 guard errno == ENOENT || errno == ENOTDIR || errno == ESTALE else { continue }
                 return "'\(spot.path)' is gone: the data folder was removed, moved or unmounted while the server ran. "
                     + "Put it back before the next start"

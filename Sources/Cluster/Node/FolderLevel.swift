@@ -1,7 +1,7 @@
 package import StateMachine
 import Synchronization
 
-/// Notes in a data folder that its feature level has risen. Earlier releases then refuse the folder before they open
+/// Records in a data folder that its feature level has risen. Earlier releases then refuse the folder before they open
 /// its log: 098963cf because the folder has format 4, later ones because of the file `feature-level`.
 package struct FolderLevel: Hashable, Sendable {
     /// The format of a folder that has the file.
@@ -23,7 +23,7 @@ package struct FolderLevel: Hashable, Sendable {
     /// - Throws: `DataFolderError` if it is above the supported one.
     package init(of folder: String, supported: FeatureLevel) throws {
         let words = DataFolder.readText("\(folder)/\(Self.fileName)")?.split(separator: " ") ?? []
-        // The states have the level too, and refuse by themselves: a file that cannot be read is written again.
+        // An unreadable file is simply rewritten: the states also store the level, and check it themselves.
         self.init(
             FeatureLevel(words.first.flatMap { UInt32($0) } ?? 1),
             version: words.dropFirst().first.map(String.init)

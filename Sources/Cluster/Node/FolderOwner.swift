@@ -1,8 +1,8 @@
 import Glibc
 
-/// A note beside the data folder of a cluster's node, `<folder>.node`, that says whose folder it is: one that is found
-/// empty later, since its file system is not mounted or somebody cleared it, can be told from one that was never used.
-/// A folder on a file system of its own has the note on the file system above.
+/// The marker file `<folder>.node` beside a cluster node's data folder, which names its owner. It distinguishes an
+/// unmounted or emptied folder from one that was never used. If the folder is a mount point, the marker is on the
+/// parent file system.
 struct FolderOwner: Hashable {
     var clusterID: String
     var nodeID: UInt64
@@ -13,7 +13,7 @@ struct FolderOwner: Hashable {
         return "\(name).node"
     }
 
-    /// Nil if there is no note, or none that can be read: it only serves to ask.
+    /// Nil if the marker is missing or unreadable. It is only a safeguard.
     static func read(of folder: String) -> FolderOwner? {
         let words = DataFolder.readText(path(of: folder))?.split(separator: " ") ?? []
         guard words.count == 4, words[0] == "cluster", words[2] == "node", let node = UInt64(words[3]) else {
@@ -24,8 +24,8 @@ struct FolderOwner: Hashable {
 
     var text: String { "cluster \(clusterID) node \(nodeID)" }
 
-    /// Keeps the note, unless it is there already.
-    /// - Throws: `DataFolderError` where the folder above cannot be written; the node does without then.
+    /// Writes the marker, unless it exists.
+    /// - Throws: `DataFolderError` if the parent folder is not writable. The node then runs without a marker.
     func keep(of folder: String) throws {
         guard FolderOwner.read(of: folder) != self else { return }
         let path = FolderOwner.path(of: folder)
@@ -35,7 +35,7 @@ struct FolderOwner: Hashable {
         try DataFolder.writeDurably(text + "\n", to: String(parts.last ?? ""), in: above)
     }
 
-    /// Refuses a folder that is empty although it was a node's.
+    /// Throws if an empty folder has a marker.
     static func checkEmpty(_ folder: String) throws {
         guard let owner = read(of: folder) else { return }
         throw DataFolderError(

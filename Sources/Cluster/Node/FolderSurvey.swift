@@ -36,7 +36,7 @@ package struct FolderSurvey {
         }
     }
 
-    /// The feature level of the folder. Its states may have been restored or received with a higher one than it notes.
+    /// The folder's feature level. Restored or received states may have a higher level than the folder records.
     package var featureLevel: FeatureLevel { plans.map(\.plan.featureLevel).reduce(level.level, max) }
 
     /// Bytes that can still be written to the file system of a folder.

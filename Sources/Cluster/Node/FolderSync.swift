@@ -1,14 +1,14 @@
 import Glibc
 
-/// Makes durable what is found in a data folder, whoever wrote it: an earlier process may have ended before it had
-/// synced its files, or the folder that lists them, and nothing of that may count as long as a power cut can take it.
+/// Syncs the existing content of a data folder. An earlier process may have exited before syncing its files or their
+/// folders, and nothing may be relied on while a power cut could still lose it.
 enum FolderSync {
     /// Deeper than any path of the layout (`history/<group>/<generation>/<file>`).
     private static let depthLimit = 5
 
-    /// Syncs all files and folders; what is on the device already costs next to nothing.
-    /// - Parameter keepsCached: false takes the files out of the system's cache, too.
-    /// - Throws: `DataFolderError` if the device refuses.
+    /// Syncs all files and folders, which is cheap for clean ones.
+    /// - Parameter keepsCached: false also evicts the files from the page cache.
+    /// - Throws: `DataFolderError` if a sync fails.
     static func settle(_ folder: String, keepsCached: Bool = true) throws { try settle(folder, keepsCached, depth: 0) }
 
     private static func settle(_ path: String, _ keepsCached: Bool, depth: Int) throws {

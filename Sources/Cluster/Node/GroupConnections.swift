@@ -3,39 +3,39 @@ import RaftCore
 import ReplicaCore
 import StateMachine
 
-/// What a group's actions reach.
+/// The callbacks through which a group's actions reach the rest of the node.
 struct GroupConnections: Sendable {
-    /// Takes messages to other nodes.
+    /// Sends messages to other nodes.
     var send: @Sendable ([RaftMessage]) -> Void
-    /// The members changed, and with them where they are reached.
+    /// Reports a change of the members or their addresses.
     var membersChanged: @Sendable (_ group: GroupID, Membership) -> Void
     /// Puts a received snapshot in place.
     var installer: (any SnapshotInstalling)?
-    /// Entries after this index are still needed by a snapshot that is on its way.
+    /// A snapshot in transfer still needs the entries after this index.
     var heldIndex: @Sendable (_ group: GroupID) -> LogIndex
     /// Hands an internal command to another group.
     var route: @Sendable (_ group: GroupID, InternalCommand) -> Void
-    /// What this names is to blame for no crash any more.
+    /// Clears a crash mark.
     var settled: @Sendable (_ group: GroupID, ExecutionMark) -> Void
-    /// Tells the other members of a group what is to be said of this node's state.
+    /// Sends a report on this node's state to the group's other members.
     var tell: @Sendable (_ group: GroupID, _ members: [NodeID], StateReport) -> Void
     /// Fetches another state for a group.
     var repair: @Sendable (GroupRunner, StateRepair) -> Void
     /// The cluster's feature level, as this node's replica of group 0 has it.
     var clusterLevel: @Sendable () -> FeatureLevel
-    /// Makes the data folder say that a replica has reached this level. Blocks.
+    /// Records in the data folder that a replica has reached this level. Blocks.
     var noteLevel: @Sendable (FeatureLevel) throws -> Void
-    /// A replica knows of another leader or of other members.
+    /// Reports that a replica's leader or members have changed.
     var sightChanged: @Sendable () -> Void
-    /// Tells a new leader when it has what group 0 has for it; nil for a node that is alone.
+    /// Releases a new leader once it has its transfers from group 0; nil for a single server.
     var briefing: LeaderCatchUp?
-    /// Takes the placement table from group 0.
+    /// Receives the placement table from group 0.
     var placement: KnownPlacement
     var coordinator: any GroupCoordinator
     /// Makes the observers of a replica that starts.
     var observers: @Sendable (GroupID) -> [any StateObserver]
-    /// Is told of what cannot be read.
+    /// Receives read errors.
     var damages: DamageMonitor
-    /// The node cannot go on.
+    /// Reports a fatal error.
     var fail: @Sendable (String) -> Void
 }

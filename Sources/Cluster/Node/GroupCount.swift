@@ -2,16 +2,16 @@ import Identifiers
 import InstanceRecords
 import StateMachine
 
-/// How many groups of instances a node has. That is settled when its folder is made: for a cluster by `cluster init`,
-/// for a server alone by its first start. One group alone is not written down. A member of a cluster also writes down
-/// how many there are once some were added.
+/// The number of groups of instances on a node. It is set when the folder is created: by `cluster init` in a cluster,
+/// and by the first start on a single server. A count of one is not stored. A cluster member also stores the count
+/// after groups are added.
 enum GroupCount {
     static let fileName = "groups"
 
     /// - Parameters:
-    ///   - settings: nil for a node that is alone.
-    ///   - wanted: what the operator says; nil for whatever is settled.
-    /// - Throws: `DataFolderError` if the operator wants another number than was settled.
+    ///   - settings: nil for a single server.
+    ///   - wanted: the operator's option; nil to use the stored count.
+    /// - Throws: `DataFolderError` if the option differs from the stored count.
     static func settle(_ folder: DataFolder, _ settings: ClusterSettings?, wanted: Int?) throws -> Int {
         if let wanted { try check(wanted) }
         let settled = try settings?.groups ?? read(folder)
@@ -27,7 +27,7 @@ enum GroupCount {
         return count
     }
 
-    /// A single server goes by the file alone, and would silently leave out the groups that it does not count.
+    /// A single server relies on the file alone, and would silently omit the groups that it does not count.
     ///
     /// - Parameter logged: the groups in its log.
     static func check(_ count: Int, against logged: [GroupID], in folder: DataFolder) throws {

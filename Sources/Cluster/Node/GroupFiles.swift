@@ -2,11 +2,11 @@ import Identifiers
 import StateStore
 import Synchronization
 
-/// Which files the groups of this node live in now, and whom to tell when they are others.
+/// Tracks each group's current files, and notifies their readers when they are replaced.
 final class GroupFiles: Sendable {
     private struct State {
         var sources: [GroupID: SnapshotExchange.Source]
-        /// Those who read the files of a group, once there are any.
+        /// The callback that switches each group's readers to new files.
         var readers: [GroupID: @Sendable (SnapshotExchange.Source) -> Void] = [:]
     }
 
@@ -23,10 +23,10 @@ final class GroupFiles: Sendable {
 
     subscript(group: GroupID) -> SnapshotExchange.Source? { state.withLock { $0.sources[group] } }
 
-    /// The log names other files of a group.
+    /// Records that the log names another generation of a group.
     func change(to source: SnapshotExchange.Source, group: GroupID) { state.withLock { $0.sources[group] = source } }
 
-    /// The node has no replica of the group any more.
+    /// Forgets a group whose replica has left this node.
     func remove(_ group: GroupID) {
         state.withLock { state in
             state.sources[group] = nil
@@ -34,18 +34,18 @@ final class GroupFiles: Sendable {
         }
     }
 
-    /// A group has got another state, and the history that belongs to it.
+    /// Switches readers after a group got a new state and history.
     func installed(_ source: SnapshotExchange.Source, group: GroupID) {
         damages.replaced(group: group)
         state.withLock { $0.readers[group] }?(source)
         tellDamages(of: group)
     }
 
-    /// From now on the readers of a group are told of other files.
+    /// Registers a group's readers for changes of its files.
     ///
     /// - Parameters:
-    ///   - generation: what they were opened with. Another may have come meanwhile, since the group runs already.
-    ///   - switchTo: turns them to other files.
+    ///   - generation: the one that they opened. It may be outdated, since the group is already running.
+    ///   - switchTo: switches them to other files.
     func attach(
         group: GroupID,
         opened generation: UInt64,
@@ -58,7 +58,7 @@ final class GroupFiles: Sendable {
         if let present, present.generation != generation { switchTo(present) }
     }
 
-    /// Tells what was found when the history was opened.
+    /// Reports the damage that was found when the history was opened.
     func tellDamages(of group: GroupID) {
         for damage in self[group]?.history?.damages ?? [] { damages.note(damage, group: group) }
     }

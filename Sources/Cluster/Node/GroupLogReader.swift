@@ -8,7 +8,7 @@ package final class GroupLogReader: RaftStorage {
     private let group: GroupID
     /// The members as of the state's applied index.
     private let configuration: ClusterConfiguration
-    /// Makes snapshots for followers that lag; nil for a node that is alone.
+    /// Makes snapshots for followers that lag; nil for a single server.
     private let snapshots: SnapshotExchange?
     /// The last entry that turned out to be damaged: a follower that lacks it gets a snapshot.
     private var damaged = LogIndex.zero

@@ -10,25 +10,25 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Gives a group's inputs to its `GroupHost`, and does what that decides. Sending and writing to the log are left to
-/// `GroupRounds`, which does them for many groups at once.
+/// Drives a group's `GroupHost`: feeds it inputs and performs its actions. Sending and log writes are left to
+/// `GroupRounds`, which batches them across groups.
 ///
-/// `@unchecked Sendable`: one thread has it at a time, and hands it to the next through a lock.
+/// `@unchecked Sendable`: one thread uses it at a time, and passes it to the next through a lock.
 final class GroupLoop: @unchecked Sendable {
-    /// Where a step has got to.
+    /// Where a step has stopped.
     enum Progress {
         /// The turn is over.
         case rests(until: WallTime)
         /// The next step is due at once.
         case goesOn
-        /// It goes on with `wrote`.
+        /// The step continues with `wrote`.
         case writes(LogWrite)
-        /// It goes on with `finishSlowStep`, on a thread that no other group needs.
+        /// The step continues with `finishSlowStep`, on a thread of its own.
         case takesLong
         case failed
     }
 
-    /// What the history has to look at when it changes.
+    /// The values whose change wakes the history.
     private struct HistoryMark: Equatable {
         var applied = LogIndex.zero
         var saved = LogIndex.zero
@@ -37,8 +37,8 @@ final class GroupLoop: @unchecked Sendable {
         var given = 0
     }
 
-    /// So many ended instances, or all after so many milliseconds, go to the history together: each step costs as much
-    /// as some instances, and the history looks after them no more often.
+    /// Ended instances go to the history in batches of this size, or after `endedMilliseconds`. Each batch has a fixed
+    /// cost, and the history does not run more often anyway.
     private static let endedTogether = 256
     private static let endedMilliseconds: Int64 = 200
 
@@ -50,27 +50,28 @@ final class GroupLoop: @unchecked Sendable {
     private let logger: Logger
     /// The feature level that the data folder is known to have.
     private var notedLevel = FeatureLevel.first
-    /// What was last said of the group to those who wait.
+    /// The leader and members that were last published.
     private var known: (leader: NodeID?, members: ClusterConfiguration) = (nil, ClusterConfiguration())
-    /// How often the state was found wrong, and replaced.
+    /// How often the state was found damaged, and how often it was replaced.
     private var damages: UInt64 = 0
     private var repairs: UInt64 = 0
-    /// Steps of the history, each with how many instances of it and of those before had to wait for a save.
+    /// History steps whose instances are still leaving the state, each with the running total of instances that had to
+    /// wait for a save.
     private var leavingSteps: [(step: Int64, end: Int)] = []
-    /// The last one of which none waits any more.
+    /// The last history step whose instances have all left.
     private var archivedStep: Int64 = 0
     private var archivedGeneration: UInt64 = 0
-    /// When ended instances were given to the history last.
+    /// When ended instances were last queued for the history.
     private var lastGiven: WallTime = 0
-    /// As of which entry the placement table was read.
+    /// The applied index at which the placement table was last read.
     private var placementIndex = LogIndex.zero
     private var nextPlacement = WallTime.min
     private var lastLeader: NodeID?
-    /// Whether those who wait were last told that the group sleeps; nil before they were told anything.
+    /// The sleep status that was last published to the dispatcher; nil before the first time.
     private var wasAsleep: Bool?
     private let observers: [any StateObserver]
 
-    /// Of the present step: what is still to be done, and what came of the rest.
+    /// The current step's remaining actions, and the results of those performed.
     private var actions: ArraySlice<HostAction> = []
     private var results: [HostInput] = []
     private var isInTurn = false
@@ -79,9 +80,9 @@ final class GroupLoop: @unchecked Sendable {
     private var hasFailed = false
     private let tickPhase: Int64
     private var pace: WritePace
-    /// How many ended instances were given to the history in all.
+    /// The total number of ended instances queued for the history.
     private var given = 0
-    /// How far the state was saved when it last gave its caches back.
+    /// The saved index at which the state last released its caches.
     private var releasedAt: LogIndex?
     private var unloading = UnloadSchedule()
     private var historyMark = HistoryMark()
@@ -113,19 +114,19 @@ final class GroupLoop: @unchecked Sendable {
 
     func begin() throws {
         seeToBriefing()
-        // The log is finite, and nothing is added to it meanwhile.
+        // This terminates: nothing is appended to the log meanwhile.
         try host.begin { repeat { try takeTurnAlone() } while host.hasWorkLeft }
         let quarantines = try replica.quarantines
         runner.view.withLock { $0.quarantines = quarantines }
         publish()
-        // The next group that is opened uses the same memory.
+        // Free the caches, so that the next group to be opened reuses the memory.
         if connections.placement.hasManyGroups { files.state.unload() }
     }
 
-    /// Saves what can be, once no thread steps the group any more.
+    /// Saves the state, once no thread steps the group any more.
     func end() { attempt { try replica.saveAtTheEnd() } }
 
-    /// Takes what has arrived, and does what follows from it as far as that needs no waiting.
+    /// Processes new inputs, and performs actions until one has to wait.
     func step(send: ([RaftMessage]) -> Void) -> Progress {
         let progress = attempt { () throws -> Progress in
             try decide(try takeInputs())
@@ -134,7 +135,7 @@ final class GroupLoop: @unchecked Sendable {
         return progress ?? .failed
     }
 
-    /// Goes on with a step whose write is durable, or has failed.
+    /// Continues a step after its write has been synced or has failed.
     func wrote(failure: (any Error)?, send: ([RaftMessage]) -> Void) -> Progress {
         runner.vitals.writeMark.wrappingAdd(1, ordering: .relaxed)
         let progress = attempt { () throws -> Progress in
@@ -144,7 +145,7 @@ final class GroupLoop: @unchecked Sendable {
         return progress ?? .failed
     }
 
-    /// Puts another state in place. The step after that closes and removes the old one, which takes long as well.
+    /// Installs a new state. Also runs the next step, which closes and deletes the old state and is slow too.
     func finishSlowStep() {
         attempt {
             try performAll()
@@ -218,7 +219,7 @@ final class GroupLoop: @unchecked Sendable {
         if files.state.unload() { unloading.noteUnloaded(saved: saved, now: now) }
     }
 
-    /// The history looks at a group only when there may be something for it.
+    /// Wakes the history only when there may be work for it.
     private func tellHistory() {
         let mark = HistoryMark(
             applied: replica.appliedIndex,
@@ -235,7 +236,7 @@ final class GroupLoop: @unchecked Sendable {
     private var hasEnded: Bool { !files.state.ended.isEmpty && replica.damage == nil }
     private var nextGiving: WallTime { lastGiven + GroupLoop.endedMilliseconds * pace.stretch }
 
-    /// What ended lately goes from memory to the history.
+    /// Queues recently ended instances for the history.
     private func giveEnded() {
         let gone = replica.archivedInAll - replica.archivedPending
         while let first = leavingSteps.first, first.end <= gone { archivedStep = leavingSteps.removeFirst().step }
@@ -249,12 +250,12 @@ final class GroupLoop: @unchecked Sendable {
             runner.ended.post(ended, generation: files.generation)
             given += ended.keys.count
         } catch {
-            // They leave with a save. Something of theirs cannot be read.
+            // Some of their rows cannot be read. They leave with a save instead.
             connections.damages.note(error, group: runner.group)
         }
     }
 
-    /// A thread that has saved may say so late, when the next save has begun: that is not to be waited for.
+    /// Drops a late `saved` notification that arrives after the next save has started, which would block on that save.
     private func wanted(_ arrived: [ReplicaInput]) -> [HostInput] {
         arrived.compactMap { input in
             if case .saved = input, !(files.state.saving?.isFinished ?? true) { return nil }
@@ -262,9 +263,9 @@ final class GroupLoop: @unchecked Sendable {
         }
     }
 
-    /// What other threads have left here for this one.
+    /// Adds the inputs that other threads have left outside the mailbox.
     ///
-    /// - Returns: the step of the history whose instances are to leave.
+    /// - Returns: the history step whose instances are to leave the state.
     private func addNews(to inputs: inout [HostInput]) throws -> Int64? {
         if archivedGeneration != files.generation {
             archivedGeneration = files.generation
@@ -313,7 +314,7 @@ final class GroupLoop: @unchecked Sendable {
 
     private func decide(_ inputs: [HostInput]) throws {
         actions = try host.step(inputs, time: clock.now)[...]
-        // A core that has stopped itself takes nothing more; nobody may be led to believe otherwise.
+        // A stopped Raft core accepts no more input, so fail rather than appear alive.
         if let fault = replica.fault { throw NodeFailure("the consensus core has stopped: \(fault)") }
         host.alignTick(phase: tickPhase)
     }
@@ -322,7 +323,7 @@ final class GroupLoop: @unchecked Sendable {
         while let action = actions.popFirst() { try perform(action, &results) }
     }
 
-    /// - Returns: whether the turn goes on.
+    /// - Returns: whether the turn continues.
     private func finishStep() -> Bool {
         defer { results.removeAll(keepingCapacity: true) }
         actions = []
@@ -397,7 +398,7 @@ final class GroupLoop: @unchecked Sendable {
         return try files.write(work)
     }
 
-    /// Whether the disk has too little space for what a leader sends.
+    /// Whether a follower must refuse entries because its disk is nearly full.
     private func isPaused(_ work: LogWork) -> Bool {
         runner.vitals.isReplicationPaused.load(ordering: .relaxed) && replica.role != .leader
             && !work.append.entries.isEmpty
@@ -478,7 +479,7 @@ final class GroupLoop: @unchecked Sendable {
         if isNews { connections.sightChanged() }
     }
 
-    /// Only the one group that gives slots away reads its state for this.
+    /// Only the source group of a slot move reads its state for this.
     private var slotMovePhase: UInt64 {
         let placement = connections.placement
         guard placement.visibleCount > 1, placement.slotMoveSource == runner.group, replica.damage == nil,
@@ -487,10 +488,10 @@ final class GroupLoop: @unchecked Sendable {
         return table.slots.holds(record.move.run) ? 1 : 2
     }
 
-    /// Only between batches does the state show nothing but what is committed.
+    /// The state shows only committed changes while no batch is open.
     private func publishPlacement() {
         guard replica.appliedIndex != placementIndex, !replica.hasOpenBatch, replica.damage == nil else { return }
-        // Reading the links to many groups takes a while, and each of them answers a deployment.
+        // Rate-limited with many groups: reading all links is slow, and every group acknowledges each deployment.
         guard !connections.placement.hasManyGroups || clock.now >= nextPlacement else { return }
         (placementIndex, nextPlacement) = (replica.appliedIndex, clock.now + 250)
         do {

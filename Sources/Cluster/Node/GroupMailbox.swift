@@ -2,23 +2,23 @@ import Identifiers
 import ReplicaCore
 import Synchronization
 
-/// Whoever steps groups when something has arrived for them.
+/// The thread that steps groups when they have new input.
 protocol GroupWaker: AnyObject, Sendable {
     func wake(_ groups: [GroupID])
 }
 
-/// What has arrived for a group. Its thread is told of the first thing that it has not taken yet.
+/// A group's input queue. Wakes the group's thread when the first input arrives.
 final class GroupMailbox: Sendable {
     private struct Inbox {
         var arrived = ReplicaInbox()
-        /// Whether there is no replica to take anything.
+        /// True while there is no replica to take inputs.
         var isClosed = false
-        /// Whether somebody has something for the group that is no input.
+        /// Whether the group has work that is not in this queue.
         var hasNews = false
         var waker: (any GroupWaker)?
         var isWakerTold = false
 
-        /// Who is to be told now, if anybody.
+        /// Returns the waker, unless it has already been notified.
         mutating func claimWaker() -> (any GroupWaker)? {
             defer { isWakerTold = true }
             return isWakerTold ? nil : waker
@@ -30,7 +30,7 @@ final class GroupMailbox: Sendable {
 
     init(group: GroupID) { self.group = group }
 
-    /// From now on this one is told; what has arrived before, it has to look for itself.
+    /// Sets the waker. It must check for inputs that arrived earlier.
     func attach(_ waker: (any GroupWaker)?) {
         inbox.withLock { inbox in
             inbox.waker = waker
@@ -38,7 +38,7 @@ final class GroupMailbox: Sendable {
         }
     }
 
-    /// - Returns: whether there is room; without it, what others send is dropped.
+    /// - Returns: false if the input was dropped because the mailbox is full or closed.
     @discardableResult
     func post(_ input: ReplicaInput) -> Bool {
         let (isTaken, waker) = deposit(input)
@@ -67,7 +67,7 @@ final class GroupMailbox: Sendable {
         }
     }
 
-    /// Lets the group begin a turn, to look after what it finds elsewhere.
+    /// Makes the group start a turn, for work that is not in this queue.
     func wake() {
         let waker = inbox.withLock { inbox -> (any GroupWaker)? in
             inbox.hasNews = true
@@ -79,11 +79,11 @@ final class GroupMailbox: Sendable {
     /// Whether `wake` was called since the last turn began.
     var hasNews: Bool { inbox.withLock { $0.hasNews } }
 
-    /// Drops what has arrived, and all that comes until `open`.
+    /// Drops the queued inputs, and all new ones until `open`.
     func close() { inbox.withLock { $0 = Inbox(isClosed: true) } }
     func open() { inbox.withLock { $0.isClosed = false } }
 
-    /// What has arrived by now.
+    /// Takes all queued inputs.
     func takeArrived(beginsTurn: Bool = false) -> [ReplicaInput] {
         inbox.withLock { inbox in
             inbox.isWakerTold = false

@@ -1,18 +1,18 @@
 import StateStore
 
-/// Those who read a group's state and history.
+/// The readers of a group's state and history.
 struct GroupReaders: Sendable {
     let pool: ReaderPool
     let history: HistoryRunner
 
-    /// Another generation is in use from now on.
+    /// Switches to another generation.
     func switchTo(_ source: SnapshotExchange.Source) {
         let live = source.folder.file(of: source.generation)
         pool.switchTo(live: live, history: source.history)
         if let folder = source.history { history.switchTo(live: live, folder: folder, generation: source.generation) }
     }
 
-    /// Ends the moving to the history, then the reading.
+    /// Stops archiving, then closes the readers.
     func stop() {
         history.stop()
         pool.close()

@@ -3,12 +3,12 @@ import RaftCore
 import RaftLog
 import ReplicaCore
 
-/// The work of one thread for its groups. A round steps all that have something to do, sends their messages together,
-/// and then makes their log work durable with one sync.
+/// One thread's work for its groups. A round steps all ready groups, sends their messages together, and then writes
+/// their log entries with one sync.
 final class GroupRounds {
     /// Steps of one group in a round: enough to apply, answer and execute, and to get to its write.
     private static let stepLimit = 4
-    /// In a long round, what has been gathered for so many milliseconds leaves.
+    /// A long round flushes its messages and writes after this many milliseconds.
     private static let gatherMilliseconds: Int64 = 10
 
     private let log: any DurableLog
@@ -16,7 +16,7 @@ final class GroupRounds {
     private let transmit: ([RaftMessage]) -> Void
     private var loops: [GroupID: GroupLoop] = [:]
     private var schedule = GroupSchedule()
-    /// Whether the round has several groups; the messages of a single one have nothing to wait for.
+    /// Whether the round has several groups. A single group's messages are sent at once.
     private var isShared = false
     private var messages: [RaftMessage] = []
     private var writes: [(loop: GroupLoop, write: LogWrite)] = []
@@ -28,7 +28,7 @@ final class GroupRounds {
         transmit = send
     }
 
-    /// When the next round is due by itself.
+    /// When the next round is due without new input.
     var wakeTime: WallTime { schedule.wakeTime }
 
     func has(_ group: GroupID) -> Bool { loops[group] != nil }
@@ -44,9 +44,9 @@ final class GroupRounds {
         schedule.remove(group)
     }
 
-    /// Does one round.
+    /// Runs one round.
     ///
-    /// - Returns: the groups that have left, because other threads are to finish their slow steps.
+    /// - Returns: the groups that were removed, so that other threads can finish their slow steps.
     func run() -> [GroupLoop] {
         var begin = clock.now
         let due = schedule.takeDue(now: begin)
@@ -87,7 +87,7 @@ final class GroupRounds {
         if isShared { messages += more } else { transmit(more) }
     }
 
-    /// Messages leave first: followers write a leader's entries while it does.
+    /// Sends messages first, so that followers write a leader's entries in parallel with it.
     private func flush() {
         while true {
             if !messages.isEmpty { transmit(exchange(&messages, with: [])) }
@@ -100,10 +100,10 @@ final class GroupRounds {
         }
     }
 
-    /// Appends all writes at once. If that fails nothing of it is kept, and each is tried alone: one that is refused,
-    /// or too large for the space that is left, must not fail the others.
+    /// Appends all writes atomically. If that fails, retries each alone, so that a write that is invalid or too large
+    /// for the remaining space does not fail the others.
     ///
-    /// - Returns: for each write, why it has failed.
+    /// - Returns: each write's error, or nil.
     static func append(_ writes: [LogWrite], by perform: ([LogWrite]) throws -> Void) -> [(any Error)?] {
         func attempt(_ writes: [LogWrite]) -> (any Error)? {
             do {

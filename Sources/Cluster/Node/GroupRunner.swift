@@ -8,37 +8,37 @@ import StateMachine
 package import StateStore
 package import Synchronization
 
-/// One group on this node: what arrives for its replica, what others see of it, and its start and end.
+/// One group on this node: its mailbox, its published state, and the start and stop of its replica.
 package final class GroupRunner: Sendable {
     package let group: GroupID
     let mailbox: GroupMailbox
-    /// Where those wait who want something of the group.
+    /// Holds the requests that wait for the group.
     package let requests: RequestDispatcher
-    /// Shows the state to whoever compares it with others'.
+    /// Serves state comparisons.
     let comparison = ComparisonResponder()
-    /// What the group's leaders have let this node know.
+    /// The latest contact with the group's leaders.
     let signs = LeaderContact()
     package let vitals = GroupVitals()
     package let view = Mutex(GroupView())
     /// Nil without a replica, and for a group without instances.
     let readers = Mutex<GroupReaders?>(nil)
-    /// What the replica knows, and what counts instead for a group that is served by other nodes.
+    /// The replica's own view, and the view that overrides it while other nodes serve the group.
     private let sights = Mutex<(own: GroupTopology, elsewhere: GroupTopology?)>((GroupTopology(), nil))
-    /// The log is needed from here on for the history; all of it is free for a group without one.
+    /// The history still needs the entries after this index; `.max` for a group without a history.
     let historyIndex = Mutex<LogIndex>(.max)
-    /// What backups still need of the log.
+    /// The log entries that backups still need.
     let logHolds = LogHolds()
-    /// Another member's state that has arrived, for a group whose own is wrong.
+    /// Another member's state, fetched to replace a damaged one.
     private let fetchedState = Mutex<StateFetch.Result?>(nil)
-    /// Instances that ended lately, on their way to the history.
+    /// Recently ended instances, queued for the history.
     let ended = EndedQueue()
-    /// Where rows are asked for that are in memory alone.
+    /// Searches' requests for unsaved rows.
     let glances: UnsavedRowsQueue
-    /// Finished instances that the history of a generation of the state has, and how far it was then.
+    /// Archived instances, with the generation and step of the history that has them.
     private let archived = Mutex<[(generation: UInt64, keys: [Key], step: Int64)]>([])
-    /// Whether somebody has read what is saved without asking for more.
+    /// Whether a stale read has used the saved state.
     let wasSavedRead = Atomic<Bool>(false)
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     private let link: ClusterLink?
     private let clock: NodeClock
     private let logger: Logger
@@ -57,7 +57,7 @@ package final class GroupRunner: Sendable {
 
     /// Whether a replica runs here.
     package var isHosted: Bool { isStarted.load(ordering: .relaxed) }
-    /// Whether requests go by what other nodes report, and queries to them.
+    /// Whether requests are routed by other nodes' reports, and queries are forwarded.
     package var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
     package var sight: GroupTopology { sights.withLock { $0.elsewhere ?? $0.own } }
 
@@ -85,7 +85,7 @@ package final class GroupRunner: Sendable {
     /// How far this replica is behind, as far as this node knows.
     var lag: ReplicaLag { ReplicaLag(view.withLock { $0 }, signs.seen, now: clock.now) }
 
-    /// Called every few milliseconds by a thread that no disk holds up.
+    /// Called every tick by a thread that never waits for a disk.
     func tickRequests() {
         if let link {
             requests.tell(.connected(link.reach.connected))
@@ -96,21 +96,21 @@ package final class GroupRunner: Sendable {
         glances.expire()
     }
 
-    /// - Returns: whether there is room; without it, what others send is dropped.
+    /// - Returns: false if the input was dropped because the mailbox is full or closed.
     @discardableResult
     func post(_ input: ReplicaInput) -> Bool { mailbox.post(input) }
 
-    /// Says what is in the history that belongs to this generation of the state. What comes for an earlier one than
-    /// that in use is forgotten: the history in use may not have it. Nobody waits for it.
+    /// Reports instances that the history of a generation now has. Reports for an earlier generation are dropped, since
+    /// the current history may lack those instances. Does not block.
     func postArchived(_ keys: [Key], generation: UInt64, step: Int64) {
         archived.withLock { $0.append((generation, keys, step)) }
         mailbox.wake()
     }
 
-    /// Somebody has read what is saved without asking for more.
+    /// Records that a stale read has used the saved state.
     func noteSavedRead() { if !wasSavedRead.exchange(true, ordering: .relaxed) { mailbox.wake() } }
 
-    /// - Returns: instances that may leave the state, and how far the history must be that has them.
+    /// - Returns: the instances that may leave the state, and the history step that contains them.
     func takeArchived(generation: UInt64) -> (keys: [Key], step: Int64) {
         archived.withLock { archived in
             defer { archived = [] }
@@ -119,7 +119,7 @@ package final class GroupRunner: Sendable {
         }
     }
 
-    /// Gives the group's thread a state in place of a damaged one.
+    /// Passes the replacement for a damaged state to the group's thread.
     func postRepair(_ fetched: StateFetch.Result) {
         fetchedState.withLock { $0 = fetched }
         mailbox.wake()
@@ -135,7 +135,7 @@ package final class GroupRunner: Sendable {
         requests.tell(.trouble(reason))
     }
 
-    /// Makes the replica and brings it up to its log, on a thread that no other group needs; then `threads` step it.
+    /// Creates the replica and replays its log on a thread of its own. Afterwards `threads` steps it.
     func start(
         log: any DurableLog,
         incarnation: IncarnationID,
@@ -185,7 +185,7 @@ package final class GroupRunner: Sendable {
 
     func stopReaders() { readers.withLock { $0.take() }?.stop() }
 
-    /// Ends the replica of a node that goes on; requests are still taken, and another replica may be started.
+    /// Stops the replica while the node keeps running. Requests are still accepted, and a new replica may start.
     func endReplica() {
         endLoop()
         mailbox.close()
@@ -206,7 +206,7 @@ package final class GroupRunner: Sendable {
         loop.end()
     }
 
-    /// Ends the replica after what it is doing; waits for it.
+    /// Stops the replica after its current step. Blocks.
     func stop() {
         endLoop()
         glances.close()

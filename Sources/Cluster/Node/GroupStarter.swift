@@ -13,7 +13,7 @@ struct OpenedGroup {
     var group: GroupID
     var incarnation: IncarnationID
     var status: RaftLog.GroupStatus
-    /// What the group begins to run on.
+    /// The generation that the group starts on.
     var source: SnapshotExchange.Source
 }
 
@@ -23,14 +23,14 @@ struct GroupStarter {
     var log: any DurableLog
     var crashFile: CrashFile
     var configuration: NodeConfiguration
-    /// Who a new group begins with; nil for a node that joins.
+    /// The initial members of a new group; nil for a joining node.
     var members: Membership?
     /// How many groups of instances the data folder was made with.
     var groupCount: Int
     var threads: GroupThreads
     var progress: UpgradeProgress
 
-    /// Files that a group has open at most while nobody searches it, and those that a node needs beside its groups.
+    /// The most files that a group has open while it is not searched, and the files that a node needs besides.
     private static let filesPerGroup = 16
     private static let otherFiles = 128
 
@@ -44,14 +44,14 @@ struct GroupStarter {
         )
     }
 
-    /// The groups that the node has replicas of when it starts. Removes what is left of those that it has released.
+    /// The groups that the node has replicas of at start. Deletes the leftovers of released replicas.
     func groupsToStart() throws -> [GroupID] {
         // A node that joins a cluster with several groups is given some of them later.
         let first = members == nil && groupCount > 1 ? 0 : groupCount
         let logged = Set(try log.groups())
         return try [.cluster]
             + GroupCounts.groups(GroupCounts.limit).filter { group in
-                // Files of a group that the log has lost keep the node from starting.
+                // A group with files but no log is listed, so that opening it fails the start.
                 guard logged.contains(group) else {
                     return group.rawValue <= first || access("\(folder.path)/state/\(group)", F_OK) == 0
                 }
@@ -73,9 +73,9 @@ struct GroupStarter {
     /// Removes all generations of a group's state and history.
     func removeFiles(of group: GroupID) throws { try states(of: group, hasHistory: true).removeAll(except: .max) }
 
-    /// Opens what a group has, and begins its log if it is new.
+    /// Opens a group's files, and creates its log if it is new.
     ///
-    /// - Parameter hasHistory: whether what is over is kept.
+    /// - Parameter hasHistory: whether the group archives ended instances.
     func open(_ group: GroupID, hasHistory: Bool) throws -> OpenedGroup {
         let incarnation = IncarnationID(1)
         try makeLog(of: group, incarnation)
@@ -99,9 +99,9 @@ struct GroupStarter {
         _ snapshots: SnapshotExchange?
     ) throws {
         let (status, states, generation) = (opened.status, opened.source.folder, opened.source.generation)
-        // Until the history has said how far it is, the log is needed from the beginning.
+        // Retain the whole log until the history has reported its position.
         if opened.source.history != nil { runner.historyIndex.withLock { $0 = .zero } }
-        // Nothing was ever applied: the state may not have been made before the last run ended.
+        // If nothing was ever applied, the last run may have ended before it created the state.
         let isNew = generation == 0 && status.isEmpty && status.snapshot.index <= Founding.index
         let founders = generation == 0 ? self.founders(of: status) : nil
         let marker = crashFile.marker(group: runner.group)
@@ -148,7 +148,7 @@ struct GroupStarter {
         )
     }
 
-    /// Of a group that was added later the log says who began it; where they are, group 0 knows.
+    /// For an added group, the log names the founders and group 0 has their addresses.
     private func founders(of status: RaftLog.GroupStatus) -> Membership? {
         if let members, status.group.rawValue <= groupCount { return members }
         return status.snapshot.index == Founding.index ? Membership(configuration: status.snapshot.configuration) : nil
@@ -164,7 +164,7 @@ struct GroupStarter {
         return raft
     }
 
-    /// A state that has lost what was durable, or a log that has: neither may go on as if nothing had been.
+    /// Throws if the state or the log has lost durable data.
     private static func check(_ state: SQLiteState, against log: RaftLog.GroupStatus) throws {
         let index = state.position.appliedIndex
         guard index >= log.snapshot.index else {
@@ -185,7 +185,7 @@ struct GroupStarter {
         }
     }
 
-    /// Begins the group's log, if there was never one.
+    /// Creates the group's log, if it never had one.
     private func makeLog(of group: GroupID, _ incarnation: IncarnationID) throws {
         guard try !log.groups().contains(group) else { return }
         guard !folder.hasLog else {
@@ -210,7 +210,7 @@ struct GroupStarter {
 
     static var stateOptions: StateOptions { stateOptions(groups: 1) }
 
-    /// Groups share the room for what was read, and for what is not saved yet.
+    /// The groups share the memory for caches and for unsaved rows.
     static func stateOptions(groups: Int) -> StateOptions {
         var options = StateOptions()
         options.cacheBytes = min(options.cacheBytes, max(1 << 20, (128 << 20) / groups))

@@ -8,25 +8,25 @@ import SQLite
 import StateMachine
 import StateStore
 
-/// What a group has on disk: its part of the log, and its state. Does what its `GroupHost` says, on the group's thread.
+/// A group's part of the log, and its state. Performs the storage actions of its `GroupHost`, on the group's thread.
 final class GroupStorage {
     private let group: GroupID
     private let log: any DurableLog
     private let incarnation: IncarnationID
     private(set) var state: SQLiteState
-    /// Of the state.
+    /// The state's generation.
     private(set) var generation: UInt64
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     private let installer: (any SnapshotInstalling)?
     private let logger: Logger
-    /// Saves the state while the group's thread goes on.
+    /// Saves the state without blocking the group's thread.
     private let saver: DispatchQueue
     private var isCheckpointing = false
-    /// Lets a replica do with a state what it cannot do itself.
+    /// Gives the replica its callbacks into a state.
     private var attach: (SQLiteState) -> Void = { _ in }
-    /// A state that has come in place of a damaged one.
+    /// The fetched replacement for a damaged state.
     var fetched: StateFetch.Result?
-    /// What the log names already, while the replica may still use the files of the one before.
+    /// A generation that the log already names, while the replica may still use the previous one's files.
     private var installed: InstalledSnapshot?
 
     init(
@@ -49,7 +49,7 @@ final class GroupStorage {
         self.saver = saver
     }
 
-    /// The replica works on this state, and on those that take its place.
+    /// Connects the replica to this state and to its replacements.
     func serve(_ replica: Replica, _ runner: GroupRunner) {
         attach = { [unowned replica, runner] state in
             replica.forgetEnded = { try state.forgetEnded($0) }
@@ -63,7 +63,8 @@ final class GroupStorage {
 
     /// Makes log work durable.
     ///
-    /// - Throws: any failure of the disk but a lack of space: what reached it is unknown then, so the process must end.
+    /// - Throws: any disk error other than a lack of space. The log's content is then unknown, so the process must
+    ///   exit.
     func write(_ work: LogWork) throws -> HostInput {
         var write = logWrite(work)
         do {
@@ -75,12 +76,12 @@ final class GroupStorage {
         }
     }
 
-    /// What the log is to take of some work, but for a snapshot.
+    /// The log write for some work, without its snapshot.
     func logWrite(_ work: LogWork) -> LogWrite {
         LogWrite(group: group, incarnation: incarnation, hardState: work.hardState, entries: work.append.entries)
     }
 
-    /// What a host is told of a write that has failed.
+    /// Converts a failed write into an input for the host.
     ///
     /// - Throws: the failure, unless it is a lack of space.
     static func noSpace(_ failure: any Error) throws -> HostInput {
@@ -138,7 +139,7 @@ final class GroupStorage {
         do {
             try log.compact(group, incarnation: incarnation, through: index, configuration: members)
         } catch let error as RaftLogError where [.diskFull, .corrupted].contains(error.code) {
-            // The log only stays as long as it is; the next attempt comes by itself.
+            // Harmless: the log stays longer until the next attempt.
             logger.warning(
                 "cannot compact the log now",
                 metadata: ["group": "\(group)", "error": "\(error)"]
@@ -148,7 +149,7 @@ final class GroupStorage {
 
     // MARK: The state
 
-    /// Has the state saved by another thread, which says when it is done.
+    /// Saves the state on another thread, and then calls `tell`.
     func save(then tell: @escaping @Sendable () -> Void) {
         let saving = state.saving
         saver.async {
@@ -157,7 +158,7 @@ final class GroupStorage {
         }
     }
 
-    /// Has the stored state's changes brought together by the thread that saves.
+    /// Checkpoints the state's write-ahead file on the saving thread.
     func beginCheckpoint(then tell: @escaping @Sendable () -> Void) {
         isCheckpointing = true
         state.beginCheckpoint()
@@ -168,9 +169,9 @@ final class GroupStorage {
         }
     }
 
-    /// How that went, once it is done. A state that has taken the place of another needs none yet.
+    /// The checkpoint's result, once it is done. A replacement state needs no checkpoint yet.
     ///
-    /// - Parameter isAlone: whether there is nobody to get another state from.
+    /// - Parameter isAlone: whether there is no peer to fetch a replacement from.
     func endCheckpoint(isAlone: Bool) throws -> HostInput? {
         guard isCheckpointing, state.checkpointing?.isFinished ?? true else { return nil }
         isCheckpointing = false
@@ -182,8 +183,7 @@ final class GroupStorage {
         }
     }
 
-    /// Puts the fetched state in the place of a wrong one. The log and the state change over in one transaction of the
-    /// log.
+    /// Replaces a damaged state with the fetched one. One log transaction switches both the log and the state.
     func installFetched() throws -> HostInput {
         guard let fetched, let installer else { return .stateRefused(isDamaged: false) }
         let installed: InstalledSnapshot

@@ -9,10 +9,10 @@ import Waiting
 final class GroupThread: GroupWaker {
     private typealias Departure = (group: GroupID, isDone: DispatchSemaphore)
 
-    /// What others have for the thread.
+    /// Notifications from other threads.
     private struct ThreadInbox {
         var woken: [GroupID] = []
-        /// New ones, and those that are back from something that took long.
+        /// New groups, and those returning from a slow step.
         var arriving: [GroupLoop] = []
         var leaving: [Departure] = []
 
@@ -46,7 +46,7 @@ final class GroupThread: GroupWaker {
         Self.start(name) { [self] in run(GroupRounds(log: log, clock: clock, send: send)) }
     }
 
-    /// Waits until the group is between two steps, and is stepped no more.
+    /// Removes a group between two of its steps. Blocks.
     func remove(_ group: GroupID) {
         let isDone = DispatchSemaphore(value: 0)
         tell { $0.leaving.append((group, isDone)) }
@@ -59,7 +59,7 @@ final class GroupThread: GroupWaker {
         condition.lock()
         news.withLock { change(&$0) }
         condition.unlock()
-        // Only now: a thread that is woken while the lock is held goes to sleep on the lock, and must be woken again.
+        // Signal after unlocking: a thread woken earlier would block on the lock and need a second wake-up.
         condition.signal()
     }
 
@@ -67,7 +67,7 @@ final class GroupThread: GroupWaker {
         var leaving: [Departure] = []
         while true {
             leaving += takeNews(for: rounds)
-            // One that is at something that takes long leaves when it is back.
+            // A group in a slow step leaves when it returns.
             while let place = leaving.firstIndex(where: { rounds.has($0.group) }) {
                 let departure = leaving.remove(at: place)
                 rounds.remove(departure.group)
@@ -84,7 +84,7 @@ final class GroupThread: GroupWaker {
         }
     }
 
-    /// Waits until there is something to do, and passes on what has come.
+    /// Waits for work, and passes the notifications to `rounds`.
     ///
     /// - Returns: the groups that are to leave.
     private func takeNews(for rounds: GroupRounds) -> [Departure] {

@@ -5,11 +5,11 @@ import RaftLog
 import ReplicaCore
 import Synchronization
 
-/// The threads that a node's groups share (`docs/internals/node.md`): those that step them, those that save their
-/// states, and those that write their histories. None exists before it has something to do.
+/// The threads that a node's groups share (`docs/internals/node.md`), for stepping them, saving their states and
+/// writing their histories. Threads are created on demand.
 final class GroupThreads: Sendable {
-    /// Where the ticks of all groups lie, so that their heartbeats leave together. It differs from node to node:
-    /// followers that tick at the same moment would split their votes more often.
+    /// The tick offset of all groups, so that their heartbeats are sent together. It differs between nodes, because
+    /// followers that tick at the same moment split their votes more often.
     let tickPhase = Int64.random(in: 0..<1_000)
     private let threads: [GroupThread]
     private let assignment: Mutex<ThreadAssignment>
@@ -29,10 +29,10 @@ final class GroupThreads: Sendable {
     /// No group with a greater number has ever run here.
     var highestGroup: Int { highest.load(ordering: .relaxed) }
 
-    /// A replica of the group is about to be started.
+    /// Call before starting a replica of the group.
     func expect(_ group: GroupID) { highest.max(Int(group.rawValue), ordering: .relaxed) }
 
-    /// Does the saves and checkpoints of a group, one after the other. Group 0 waits for no other.
+    /// The serial queue for a group's saves and checkpoints. Group 0 has its own.
     func saver(of group: GroupID) -> DispatchQueue {
         savers[group.rawValue == 0 ? 0 : 1 + Int(group.rawValue) % (savers.count - 1)]
     }
@@ -40,7 +40,7 @@ final class GroupThreads: Sendable {
     /// Writes the history of a group.
     func historian(of group: GroupID) -> DispatchQueue { historians[Int(group.rawValue) % historians.count] }
 
-    /// Has a group stepped from now on. The log and the way to other nodes are the same for all.
+    /// Starts stepping a group. `log` and `send` must be the same for all groups.
     func add(_ loop: GroupLoop, log: any DurableLog, send: @escaping @Sendable ([RaftMessage]) -> Void) {
         threads[assignment.withLock { $0.assign(loop.group) }].add(loop, log: log, send: send)
     }
@@ -52,11 +52,11 @@ final class GroupThreads: Sendable {
     }
 }
 
-/// Does what waits for the disk for many groups on a few threads at once, and waits for all of it. The first two go
-/// ahead by themselves: they make the folders that all share, and a node with one group of instances has no more.
+/// Runs disk-bound work for many groups on a few threads, and waits for all of it. The first two items run alone: they
+/// create the shared folders, and a node with one group of instances has no more.
 ///
 /// - Returns: the values in the order of the items.
-/// - Throws: the failure of the first item that has failed. Nothing more is begun after one has.
+/// - Throws: the error of the first failed item. No further item starts after a failure.
 @discardableResult
 func mapGroups<Item: Sendable, Value: Sendable>(
     _ items: [Item],

@@ -7,21 +7,21 @@ import StateStore
 /// What other threads may see of a group's replica.
 package struct GroupView: Sendable {
     var isReady = false
-    /// Says that the group has waited too long for a save.
+    /// Set when the group has waited too long for a save.
     var holdUp: String?
     package var isLeader = false
     package var term = Term.zero
     package var commitIndex = LogIndex.zero
     package var appliedIndex = LogIndex.zero
-    /// How far what can be read here is.
+    /// The last entry that reads on this node can see.
     package var readableIndex = LogIndex.zero
     package var durableAppliedIndex = LogIndex.zero
     var queuedCommands = 0
     var parkedActivations = 0
     var archivedPending = 0
-    /// The state has let go of all instances that the history handed out with this step or before.
+    /// All instances archived up to this history step have left the state.
     var archivedStep: Int64 = 0
-    /// Of the state that has.
+    /// The state generation that `archivedStep` refers to.
     package var generation: UInt64 = 0
     var walBytes = 0
     package var statistics = ReplicaStatistics()
@@ -35,33 +35,32 @@ package struct GroupView: Sendable {
     package var membership = Membership()
     /// What a leader knows of the members.
     var peers: [PeerStatus] = []
-    /// What the state came to at the entry `digestIndex`.
+    /// The state's digest at `digestIndex`.
     var digest = StateDigest()
     var digestIndex = LogIndex.zero
-    /// Why the state serves nothing until it is replaced; nil for a sound one.
+    /// Why the state serves nothing until it is replaced; nil if it is healthy.
     package var damage: String?
-    /// Why the state stands still; nil for one that does not.
+    /// Why the state cannot apply entries; nil if it can.
     var block: String?
-    /// Whether an operator must say whose state is right.
+    /// Whether no state has a majority, so that an operator must choose one.
     var isSplit = false
     /// The last entry at which a majority had the same state.
     var confirmedIndex = LogIndex.zero
-    /// How often the state was found wrong, and how often it was replaced.
+    /// How often the state was found damaged, and how often it was replaced.
     var damages: UInt64 = 0
     var repairs: UInt64 = 0
     /// Why nothing can be executed now, if so.
     package var trouble: String?
-    /// The cluster's feature level as this group has it, what this program supports, and which members hold it back.
+    /// The cluster's feature level in this group, the level that this binary supports, and the members holding it back.
     var featureLevel = FeatureLevel.first
     package var supportedLevel = FeatureLevel.first
     var levelHolders: [NodeID] = []
     /// 1 while it copies slots to another group, 2 while it clears them away, else 0.
     var slotMovePhase: UInt64 = 0
-    /// What is quarantined.
     var quarantines: [QuarantineRecord] = []
 }
 
-/// Who leads a group and who is in it, as far as this node knows: where its requests go.
+/// A group's leader and members as known to this node. Requests are routed by it.
 package struct GroupTopology: Equatable, Sendable {
     var leader: NodeID?
     package var members = ClusterConfiguration()

@@ -8,24 +8,24 @@ import StateMachine
 package import StateStore
 import Synchronization
 
-/// Moves what is over to the history, on a thread that groups share: the event stream and finished instances. It works
-/// when it is woken, and when a partition expires.
+/// Moves the event stream and ended instances to the history, on a thread that groups share. Runs when it is woken, and
+/// when a partition expires.
 final class HistoryRunner: Sendable {
     private static let pauseMilliseconds: Int64 = 250
     private static let failureMilliseconds: Int64 = 1_000
     private static let instancesPerCopy = 2_000
-    /// So many instances may wait to leave the state.
+    /// The most archived instances that may wait to leave the state.
     private static let mostWaiting = ReplicaLimits().archivedPerSave
     private static let bytesPerRound = 8 << 20
 
     private struct State {
         var isStopping = false
         var isRoundDue = false
-        /// After a failure nothing is tried before this.
+        /// The earliest retry after a failure.
         var retryTime = WallTime.min
-        /// What a snapshot brought, to go on with.
+        /// The state and history of a new snapshot, to switch to.
         var replacement: (live: StateFile, folder: HistoryFolder, generation: UInt64)?
-        /// Of the state that the history belongs to.
+        /// The generation of the state that the history belongs to.
         var generation: UInt64
     }
 
@@ -34,7 +34,7 @@ final class HistoryRunner: Sendable {
         let archiver: HistoryArchiver
         let eraser: HistoryEraser
         let readers: ReaderPool
-        /// Whether there was a round since the last look.
+        /// Whether a round has run since the last periodic check.
         var wasBusy = false
 
         init(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, _ readers: ReaderPool) {
@@ -73,7 +73,7 @@ final class HistoryRunner: Sendable {
         self.logger = logger
     }
 
-    /// - Parameter isFrugal: whether files are closed while nothing happens.
+    /// - Parameter isFrugal: whether files are closed while the group is idle.
     func start(
         live: StateFile,
         folder: HistoryFolder,
@@ -88,24 +88,24 @@ final class HistoryRunner: Sendable {
         runner.historyIndex.withLock { $0 = index }
         let opened = Work(archiver, HistoryEraser(live: live, folder: folder), readers)
         work.withLock { $0 = opened }
-        // A partition that is begun after one look does not expire before the next.
+        // A partition created after one check does not expire before the next.
         let interval = isFrugal ? 10_000 : min(max(retention.milliseconds, 10_000), 60_000)
         later(1_000) { $0.look(every: interval, isFrugal: isFrugal) }
     }
 
-    /// Waits for the round in work, and closes the files.
+    /// Waits for the current round, and closes the files.
     func stop() {
         state.withLock { $0.isStopping = true }
         work.withLock { $0 = nil }
     }
 
-    /// Goes on with another state and the history that belongs to it.
+    /// Switches to another state and its history.
     func switchTo(live: StateFile, folder: HistoryFolder, generation: UInt64) {
         state.withLock { $0.replacement = (live, folder, generation) }
         wake()
     }
 
-    /// Has a round done after a pause, in which more may come.
+    /// Schedules a round after a pause, so that work can accumulate.
     ///
     /// - Parameter stretch: see `WritePace`.
     func wake(stretch: Int64 = 1) {
@@ -122,7 +122,7 @@ final class HistoryRunner: Sendable {
         }
     }
 
-    /// Sees to what nobody wakes it for: partitions that expire, and files that are not needed.
+    /// The periodic check: expires partitions and closes idle files.
     private func look(every interval: Int64, isFrugal: Bool) {
         let wait = work.withLock { work -> Int64? in
             guard let work else { return nil }
@@ -164,7 +164,7 @@ final class HistoryRunner: Sendable {
         }
     }
 
-    /// - Returns: whether there is more to do, whatever happens in the group.
+    /// - Returns: whether work remains, even without new activity in the group.
     private func round(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, readers: ReaderPool) throws -> Bool {
         if let replacement = state.withLock({ $0.replacement }) {
             try archiver.switchTo(live: replacement.live, folder: replacement.folder)
@@ -180,23 +180,23 @@ final class HistoryRunner: Sendable {
         let now = snapshot.groupTime > 0 ? snapshot.groupTime : GroupTime(by: clock.now)
         try copyEntries(archiver, through: snapshot.appliedIndex, now: now)
         runner.historyIndex.withLock { $0 = archiver.appliedIndex }
-        // Before the first entry nothing can have ended; an empty partition would have no beginning.
+        // No instance can end before the first entry, and an empty partition would have no start.
         guard !archiver.isNew else { return false }
         try moveInstances(archiver, snapshot, now: now)
-        // Group time stands still while nothing happens; what has expired goes all the same.
+        // Group time stands still in an idle group, so also expire by the wall clock.
         try archiver.dropExpired(now: max(snapshot.groupTime, GroupTime(by: clock.now)), readers: readers)
-        // Last: what keeps it from its work must not keep the rest.
+        // Erase last, so that its failure does not block the other steps.
         return try eraser.erase() > 0 || eraser.hasWorkLeft
     }
 
-    /// Has instances leave the state that the history has by then.
+    /// Archives ended instances, and tells the group that they may leave the state.
     private func moveInstances(_ archiver: HistoryArchiver, _ snapshot: GroupView, now: GroupTime) throws {
         let generation = state.withLock { $0.generation }
         func post(_ moved: [Key]) {
             if !moved.isEmpty { runner.postArchived(moved, generation: generation, step: archiver.step) }
         }
         post(try archiver.add(runner.ended.take(generation: generation), now: now))
-        // What waited in the queue may have been copied from the saved state, and have left it meanwhile.
+        // Queued instances may already have been copied from the saved state, and have left it.
         if snapshot.generation == generation { archiver.forgetHandedOut(through: snapshot.archivedStep) }
         var waiting = snapshot.archivedPending
         while waiting < HistoryRunner.mostWaiting {
@@ -211,7 +211,7 @@ final class HistoryRunner: Sendable {
         while archiver.appliedIndex < applied {
             let logBegin = try log.status(of: group).firstIndex
             if archiver.isNew, logBegin <= Founding.index.next {
-                // What a group is founded with is no entry.
+                // A group's founding snapshot is not an entry.
                 try archiver.begin(after: logBegin.previous, now: now)
             }
             let first = archiver.appliedIndex.next

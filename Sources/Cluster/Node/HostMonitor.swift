@@ -1,8 +1,8 @@
-/// The thread that looks after what a node stands on: whether its folder is still where it was, how much space is left,
-/// whether time goes on.
+/// The thread that checks the host: that the data folder is still in place, that disk space is left, and that group
+/// time advances.
 final class HostMonitor: Sendable {
     private static let pauseSeconds = 0.25
-    /// Space and time are looked at with every several look at the folder.
+    /// Space and time are checked once in this many checks of the folder.
     private static let slowRounds = 4
 
     private let place: FolderInodes
@@ -11,8 +11,8 @@ final class HostMonitor: Sendable {
     private let onLoss: @Sendable (String) -> Void
     private let signal = StopSignal()
 
-    /// - Parameter onLoss: called when the folder is not where it was; it must end the process, for nothing that is
-    ///   written from then on will be found again.
+    /// - Parameter onLoss: called when the folder is gone or replaced. It must end the process, because all further
+    ///   writes would be lost.
     init(
         place: FolderInodes,
         space: DiskSpaceMonitor,
@@ -35,7 +35,7 @@ final class HostMonitor: Sendable {
         var round = 0
         repeat {
             if let loss = place.loss() {
-                // A node that is stopping may be followed by whoever removes its folder.
+                // The folder of a stopping node may be deleted on purpose.
                 if !signal.isStopping { onLoss(loss) }
                 return
             }

@@ -5,27 +5,27 @@ import RaftLog
 import ReplicaCore
 import StateMachine
 
-/// What everything else in a node stands on, before any thread runs.
+/// The parts of a node that all others depend on, created before any thread runs.
 struct NodeBase: Sendable {
     let configuration: NodeConfiguration
     let folder: DataFolder
     let clock: NodeClock
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     let link: ClusterLink?
     let groups: NodeGroups
     /// How many groups of instances the data folder was made with.
     let formattedGroups: Int
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     let reports: ReportExchange?
     let log: any DurableLog
     let crashFile: CrashFile
     let blame: CrashTracker
     let damages: DamageMonitor
-    /// For what reads states and blocks.
+    /// For blocking reads of the states.
     let queryThreads = NIOThreadPool(numberOfThreads: 4)
     let logger: Logger
 
-    /// - Parameter settings: nil for a node that is alone.
+    /// - Parameter settings: nil for a single server.
     init(_ configuration: NodeConfiguration, _ settings: ClusterSettings?, logger: Logger) throws {
         _ = try FolderLevel(of: configuration.dataFolder, supported: configuration.catalogue.featureLevel)
         let folder = try DataFolder(path: configuration.dataFolder)
@@ -66,7 +66,7 @@ struct NodeBase: Sendable {
 
     var node: NodeID { NodeID(folder.identity.nodeID) }
 
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     var briefing: LeaderCatchUp? { link.map { LeaderCatchUp(groups: groups, link: $0, clock: clock) } }
 
     var comparisonAnswers: ComparisonAnswers {

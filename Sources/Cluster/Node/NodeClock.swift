@@ -3,14 +3,14 @@ import Glibc
 package import Identifiers
 import Synchronization
 
-/// Time for a leader: the wall clock at the start, moved on by the monotonic clock, so that it never jumps.
+/// A clock that never jumps: the wall clock at start, advanced by the monotonic clock.
 package struct NodeClock: Sendable {
     /// Milliseconds from the start of the monotonic clock back to 1970.
     private let origin: Int64
     private let movement = ClockMovement()
 
-    /// - Parameter ahead: milliseconds that the node takes its time to be ahead of the wall clock: where group time
-    ///   once was driven ahead by a wrong clock, it goes on from there instead of standing still.
+    /// - Parameter ahead: milliseconds to add to the wall clock. Lets group time advance again after a wrong clock has
+    ///   pushed it into the future.
     package init(ahead: Int64 = 0) {
         origin = NodeClock.milliseconds(CLOCK_REALTIME) - NodeClock.milliseconds(CLOCK_MONOTONIC) + ahead
     }
@@ -23,16 +23,16 @@ package struct NodeClock: Sendable {
         return (WallTime(origin + whole + movement.milliseconds.load(ordering: .relaxed)), part)
     }
 
-    /// How long it is until `now` gets to a time; negative once it has. The difference of two times is up to a
-    /// millisecond more, since `now` leaves out the part of one that has passed.
+    /// The time until `now` reaches `time`; negative if it has passed. Unlike `time - now`, it accounts for the elapsed
+    /// part of the current millisecond.
     func seconds(until time: WallTime) -> Double {
         let (now, nanoseconds) = reading
         return Double(time - now) / 1_000 - Double(nanoseconds) / 1e9
     }
 
-    /// For tests: has the time go on from there, for all copies of this clock.
+    /// For tests: advances all copies of this clock to `time`.
     ///
-    /// - Returns: whether it is not over yet.
+    /// - Returns: false if that time has already passed.
     func move(to time: WallTime) -> Bool {
         while true {
             let before = movement.milliseconds.load(ordering: .relaxed)
@@ -62,7 +62,7 @@ package struct NodeClock: Sendable {
     }
 }
 
-/// By how much tests have moved a clock on.
+/// How far tests have advanced a clock.
 private final class ClockMovement: Sendable {
     let milliseconds = Atomic<Int64>(0)
 }
@@ -89,7 +89,7 @@ package func offload<Value: Sendable>(_ work: @escaping @Sendable () throws -> V
 }
 
 extension Duration {
-    /// In whole milliseconds; very much for what does not fit.
+    /// In whole milliseconds, saturating at a very large value.
     package var milliseconds: Int64 {
         let (seconds, attoseconds) = components
         let (product, isOverflow) = seconds.multipliedReportingOverflow(by: 1_000)

@@ -15,26 +15,26 @@ package struct NodeConfiguration: Sendable {
     /// Nil for a node that takes no backups.
     package var backups: BackupSettings?
     var labels = NodeLabels.standard
-    /// What other parts of the cluster and clients are told; not what is listened on.
+    /// The host that is advertised to clients, not the one that is bound.
     package var host: String
     package var version: String
-    /// Milliseconds that the node takes its time to be ahead of the wall clock (`NodeClock`).
+    /// Milliseconds to add to the wall clock (`NodeClock`).
     package var clockAhead: Int64
-    /// For tests: whether clients may move the time on.
+    /// For tests: whether clients may advance the clock.
     package var clockMayBeMoved: Bool
-    /// What each instance may do by itself.
+    /// The background work budget of each instance.
     package var instanceBudget: InstanceBudget
     /// How many groups keep the instances; nil for as many as the folder was made with, or one.
     package var groups: Int?
     /// How many threads step the groups of instances, at least one; nil for half the processors.
     package var groupThreads: Int?
-    /// For measurements: see `ReplicaLimits`; nil for what is usual.
+    /// For benchmarks: see `ReplicaLimits`; nil for the default.
     package var openBatches: Int?
-    /// Seconds from the beginning of one scan of all files to that of the next, at least.
+    /// The minimum number of seconds between the starts of two file scans.
     package var scanInterval: Double
-    /// Whether tenants are kept apart, so that no metric may show a name that one of them chose.
+    /// Whether tenants are isolated, so that no metric may show a name that a tenant chose.
     package var hasTenants = false
-    /// Filled by whoever writes the log.
+    /// Filled by the log handler.
     package var recentLog = RecentLog()
     /// How fast snapshots are made and fetched for replicas that move.
     package var moveBytesPerSecond = 16 << 20

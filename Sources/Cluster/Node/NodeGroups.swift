@@ -7,18 +7,18 @@ import Synchronization
 
 /// The groups of a node: their mailboxes, and what others may see of their replicas.
 package struct NodeGroups: Sendable {
-    /// Has the members, the definitions and whatever belongs to all.
+    /// Group 0, which holds the members, the definitions and other cluster-wide data.
     package let cluster: GroupRunner
-    /// One for every group that there may ever be, by number, so that finding one takes no lock. One without a replica
-    /// is a desk that passes requests on, and has no thread.
+    /// A runner for every possible group, by number, so that lookups take no lock. A runner without a replica only
+    /// forwards requests, and has no thread.
     package let possible: [GroupRunner]
     let placement: KnownPlacement
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     let sites: SiteDirectory?
     let threads: GroupThreads
     let coordinator: any GroupCoordinator
 
-    /// - Parameter link: nil for a node that is alone.
+    /// - Parameter link: nil for a single server.
     init(
         _ placement: KnownPlacement,
         node: NodeID,
@@ -38,20 +38,20 @@ package struct NodeGroups: Sendable {
         sites = link?.sites
     }
 
-    /// The cluster's groups, on this node or not, in the order of their numbers, which begin with 0 and leave none out.
+    /// All groups of the cluster, hosted here or not, indexed by number.
     var all: [GroupRunner] { Array(possible[...placement.visibleCount]) }
-    /// Those of them that have the instances; at least one.
+    /// The groups of instances; at least one.
     package var instances: [GroupRunner] { Array(possible[1...placement.visibleCount]) }
-    /// Those of them that this node serves from a replica of its own.
+    /// The groups that this node serves from its own replica.
     package var served: [GroupRunner] { all.filter { $0.isHosted && !$0.isElsewhere } }
-    /// All that a replica runs of, also one that is still coming or about to go.
+    /// The groups with a running replica, including replicas that are being added or removed.
     package var hosted: [GroupRunner] { possible[...threads.highestGroup].filter(\.isHosted) }
-    /// With more groups than this, what each does by itself has to be rationed.
+    /// With more groups than this, per-group background work is throttled.
     private static let few = 32
     static func areMany(_ count: Int) -> Bool { count > few }
     package var areMany: Bool { placement.hasManyGroups }
 
-    /// All that somebody may wait for.
+    /// The groups that may have waiting requests.
     var inUse: [GroupRunner] {
         let visible = placement.visibleCount
         return possible[...max(visible, threads.highestGroup)].filter { $0.isHosted || $0.group.rawValue <= visible }
@@ -70,6 +70,6 @@ package struct NodeGroups: Sendable {
     /// Gives a replica of this node an input.
     func post(_ group: GroupID, _ input: ReplicaInput) { self[group]?.post(input) }
 
-    /// What is to be seen of each that is served here, in the order of their numbers.
+    /// The views of the groups served here, in group order.
     package var views: [(group: GroupID, view: GroupView)] { served.map { ($0.group, $0.view.withLock { $0 }) } }
 }

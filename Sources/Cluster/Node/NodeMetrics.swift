@@ -2,7 +2,7 @@ import Identifiers
 import ReplicaCore
 import StateMachine
 
-/// The node's figures in the Prometheus text format (version 0.0.4).
+/// The node's metrics in the Prometheus text format (version 0.0.4).
 package enum NodeMetrics {
     private struct Metric: Sendable {
         var name: String

@@ -10,22 +10,21 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// The parts of a running node, wired: each is whole when it is made, and knows those that were made before it.
+/// The parts of a running node, built in dependency order.
 struct NodeParts: Sendable {
     let base: NodeBase
     let files: GroupFiles
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     let cluster: ClusterParts?
     let ticker: RequestTicker
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     private let placement: PlacementController?
     let context: NodeContext
     let services: [any NodeService]
     let scan: FileScan
     private let hostWatch: HostMonitor
 
-    /// Opens everything and starts all threads. When this fails nothing holds the folder any more: whoever calls may
-    /// have the state repaired.
+    /// Opens everything and starts all threads. On failure the folder is released, so that the caller can repair it.
     init(_ configuration: NodeConfiguration, logger: Logger) throws {
         let settings = try ClusterSettings.load(folder: configuration.dataFolder)
         let base = try NodeBase(configuration, settings, logger: logger)
@@ -44,7 +43,7 @@ struct NodeParts: Sendable {
     ) throws {
         let (folder, groups, logger) = (base.folder, base.groups, base.logger)
         let starter = Self.starter(base, settings)
-        // Before anything is executed: what is due already may be what ended the process.
+        // Before executing anything: work that is already due may be what crashed the process.
         base.crashFile.watchSignals()
         base.blame.reportGuilty()
         if settings == nil { try GroupCount.check(base.formattedGroups, against: try base.log.groups(), in: folder) }
@@ -79,7 +78,7 @@ struct NodeParts: Sendable {
         try mapGroups(replicas) { [snapshots = cluster?.snapshots] in
             try starter.start($0.0, $0.1, connections, snapshots)
         }
-        // From here on the log may hold promises.
+        // From here on the log may hold votes and acknowledgements.
         try folder.noteLog()
         self.base = base
         self.files = files
@@ -120,7 +119,7 @@ struct NodeParts: Sendable {
         )
     }
 
-    /// Once everything is open.
+    /// Starts the background work, once everything is open.
     private func begin(_ undo: StartupRollback) throws {
         hostWatch.start()
         cluster?.health.start()
@@ -140,7 +139,7 @@ struct NodeParts: Sendable {
 
     var replicaAccess: ReplicaAccess { ReplicaAccess(base: base, files: files, services: services.registered) }
 
-    /// Ends everything in order: no more commands, the batch in work, the history, the links, the files.
+    /// Shuts down gracefully: commands, the current batch, the history, the connections, the files.
     func stop() async {
         await placement?.stop()
         for service in services { service.stop() }
@@ -149,7 +148,7 @@ struct NodeParts: Sendable {
         hostWatch.stop()
         ticker.stop()
         cluster?.repairer.stop()
-        // Each saves its state, so those with a replica go side by side.
+        // Each replica saves its state, so stop them in parallel.
         _ = try? mapGroups(base.groups.hosted.filter { $0.group != EngineGroups.cluster }) { $0.stop() }
         for runner in base.groups.possible.reversed() { runner.stop() }
         await cluster?.link.stop()
@@ -190,7 +189,7 @@ struct NodeParts: Sendable {
         )
     }
 
-    /// Opens the state and the history of a group of instances for those who read, and goes on with the history.
+    /// Opens the readers of a group's state and history, and starts archiving.
     static func attachReaders(
         _ base: NodeBase,
         _ runner: GroupRunner,
@@ -222,11 +221,11 @@ struct NodeParts: Sendable {
         let readers = GroupReaders(pool: pool, history: history)
         files.attach(group: runner.group, opened: source.generation) { readers.switchTo($0) }
         runner.readers.withLock { $0 = readers }
-        // From now on the group says when there is more.
+        // From now on the group wakes the history when there is work.
         history.wake()
     }
 
-    /// Notes beside the folder whose it is.
+    /// Writes the owner marker beside the data folder.
     private func keepOwner(_ settings: ClusterSettings) {
         do {
             try settings.owner.keep(of: base.folder.path)
@@ -238,7 +237,7 @@ struct NodeParts: Sendable {
         }
     }
 
-    /// Who the groups begin with; nobody for a node that joins a cluster, which is told by a snapshot.
+    /// The groups' initial members; nil for a joining node, which learns them from a snapshot.
     private static func founders(_ settings: ClusterSettings?, _ folder: DataFolder) -> Membership? {
         guard let settings, settings.origin != .single else {
             return Membership(configuration: ClusterConfiguration(voters: [NodeID(folder.identity.nodeID)]))

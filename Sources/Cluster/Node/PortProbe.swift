@@ -1,8 +1,8 @@
 import Glibc
 
-/// Finds out whether a port can be had, before anything is changed for it.
+/// Checks that a port is available, before anything is changed.
 package enum PortProbe {
-    /// What keeps this process from listening there, in the system's words; nil if nothing does.
+    /// The system's error message if this process cannot listen there; otherwise nil.
     package static func obstacle(host: String, port: Int) -> String? {
         var hints = addrinfo()
         hints.ai_socktype = Int32(SOCK_STREAM.rawValue)

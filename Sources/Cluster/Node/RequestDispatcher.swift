@@ -7,8 +7,7 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Where those wait who want something of a group. `Requests` decides; this knows who they are, and does what it says.
-/// Nobody holds the desk while a disk is at work.
+/// Holds the callers that wait for a group. Drives `Requests`, which decides. Its lock is never held during disk I/O.
 package final class RequestDispatcher: Sendable {
     private typealias Caller = Requests.Caller
 
@@ -18,13 +17,13 @@ package final class RequestDispatcher: Sendable {
         case peer(IncomingRequest)
     }
 
-    /// What takes its time, or ends elsewhere: done once others may come to the desk again.
+    /// Actions that are slow or run foreign code, and are therefore performed after unlocking.
     private enum Delivery {
         case answer(Waiter, RequestOutcome)
         case letRead(CheckedContinuation<Bool, Never>, Bool)
         case forward(Caller, journey: UInt64, to: NodeID, ForwardedLeaderRequest, RequestTicket)
         case withdraw(RequestTicket)
-        /// Nobody waits for a word of it.
+        /// Sent without waiting for a response.
         case tell(ForwardedRequest, to: NodeID)
     }
 
@@ -39,7 +38,7 @@ package final class RequestDispatcher: Sendable {
     private let hasWaiters = Atomic<Bool>(false)
     private let group: GroupID
     private let mailbox: GroupMailbox
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     private let link: ClusterLink?
     private let clock: NodeClock
 
@@ -53,13 +52,13 @@ package final class RequestDispatcher: Sendable {
             group: group,
             isAlone: link == nil,
             incarnation: .random(in: .min ... .max),
-            // Read ids are never used again on this node: they begin with the time.
+            // Seeded from the time, so that this node never reuses a read id.
             firstRead: UInt64(clamping: clock.now.rawValue) << 20
         )
         state = Mutex(State(requests: requests))
     }
 
-    /// Whether anybody waits here for something that a tick brings.
+    /// Whether a waiting caller needs a tick.
     var needsTick: Bool {
         hasWaiters.load(ordering: .relaxed) && state.withLock { $0.requests.needsTick(now: clock.now) }
     }
@@ -68,7 +67,7 @@ package final class RequestDispatcher: Sendable {
 
     // MARK: Callers
 
-    /// Has the leader do something, wherever it is. A task that is cancelled waits no more.
+    /// Sends a request to the group's leader, wherever it is. Returns early if the task is cancelled.
     package func ask(
         _ errand: LeaderRequest,
         key: String? = nil,
@@ -86,7 +85,7 @@ package final class RequestDispatcher: Sendable {
                     timeout: timeout.milliseconds
                 )
                 take(input, from: (caller, .caller(continuation)))
-                // Whoever was cancelled before this was not known then.
+                // A cancellation before this point found no waiter.
                 if Task.isCancelled { take(.left(caller)) }
             }
         } onCancel: {
@@ -94,10 +93,10 @@ package final class RequestDispatcher: Sendable {
         }
     }
 
-    /// Waits until this replica's state shows all that was answered before the call.
+    /// Waits until this replica's state shows everything acknowledged before the call.
     ///
     /// - Parameter source: what is going to be read.
-    /// - Returns: false when that was not confirmed in time.
+    /// - Returns: false if that was not confirmed in time.
     package func passReadBarrier(_ source: ReadSource = .saved, timeout: Duration) async -> Bool {
         let caller = newCaller()
         return await withCheckedContinuation { continuation in
@@ -105,14 +104,14 @@ package final class RequestDispatcher: Sendable {
         }
     }
 
-    /// Another node asks for something.
+    /// Accepts a request that another node has forwarded.
     func receive(_ errand: ForwardedLeaderRequest, from incoming: IncomingRequest) {
         let caller = newCaller()
         take(.forwarded(caller, errand), from: (caller, .peer(incoming)))
         incoming.onCancel { [self] in take(.left(caller)) }
     }
 
-    // MARK: What else is to be known
+    // MARK: Other inputs
 
     func tell(_ input: RequestsInput) { take(input) }
 
@@ -120,7 +119,7 @@ package final class RequestDispatcher: Sendable {
         var deliveries: [Delivery] = []
         state.withLock { state in
             if let newcomer { state.waiters[newcomer.caller] = newcomer.waiter }
-            // What replicas are given arrives in order: it leaves before anybody else may come.
+            // Post to the replica under the lock, so that its inputs stay in order.
             follow(state.requests.take(input, now: clock.now), &state, &deliveries)
             hasWaiters.store(!state.waiters.isEmpty, ordering: .relaxed)
         }
@@ -176,7 +175,7 @@ package final class RequestDispatcher: Sendable {
 
     // MARK: Other nodes
 
-    /// Answers of more bytes are not read on the transport's thread.
+    /// Larger responses are not decoded on the transport's thread.
     private static let largeAnswer = 64 << 10
 
     private func forward(
@@ -186,7 +185,7 @@ package final class RequestDispatcher: Sendable {
         _ finish: @escaping @Sendable (RequestOutcome) -> Void
     ) {
         guard let link else { preconditionFailure("a node that is alone has nobody to ask") }
-        // The desk keeps the time; this only ends what it has forgotten.
+        // `Requests` enforces the deadline. This time-out only cleans up requests that it has dropped.
         let timeout = Duration.milliseconds(errand.timeout) + .seconds(1)
         let payload = ForwardedRequest.errand(group: group, errand).encoded()
         link.ask(payload, of: node, timeout: timeout, as: ticket) { result in

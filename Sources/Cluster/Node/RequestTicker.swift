@@ -1,11 +1,11 @@
 import Identifiers
 import ReplicaCore
 
-/// Ends waiting whose time is over, for all groups, on a thread that never touches a disk: however long a group's
-/// thread is held up by one, callers are told in time.
+/// Enforces the request deadlines of all groups on a thread that never touches a disk, so that callers get a timely
+/// response even while a group's thread is stalled.
 final class RequestTicker: Sendable {
     private static let interval = 0.05
-    /// A group at which nothing is due gets one tick in so many, and one when the links have changed.
+    /// An idle group gets only every this many ticks, and one when the connections change.
     private static let idleTicks = 20
 
     private let runners: @Sendable () -> [GroupRunner]
@@ -13,7 +13,7 @@ final class RequestTicker: Sendable {
     private let link: ClusterLink?
     private let signal = StopSignal()
 
-    /// - Parameter runners: asked anew with every tick.
+    /// - Parameter runners: evaluated again at every tick.
     init(
         runners: @autoclosure @escaping @Sendable () -> [GroupRunner],
         reports: ReportExchange? = nil,

@@ -1,7 +1,7 @@
 import Foundation
 import Glibc
 
-/// The small files of a data folder: read whole, written so that they are there in full or not at all.
+/// The small files of a data folder, which are read whole and written atomically.
 extension DataFolder {
     /// The bytes of a small file; nil if there is none.
     package static func readFile(_ path: String, limit: Int) throws -> [UInt8]? {
@@ -38,7 +38,7 @@ extension DataFolder {
         return text.split(separator: "\n").first.map(String.init)
     }
 
-    /// Writes a small file so that it is there in full or not at all, whatever happens.
+    /// Writes a small file atomically and durably.
     package static func writeDurably(_ text: String, to name: String, in folder: String) throws {
         try writeDurably(Array(text.utf8), to: name, in: folder)
     }
@@ -58,7 +58,7 @@ extension DataFolder {
         }
     }
 
-    /// Makes durable what a folder lists.
+    /// Syncs a folder's entries.
     package static func syncFolder(_ path: String) -> Bool {
         let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { return false }

@@ -1,12 +1,12 @@
 import RaftLog
 import StateStore
 
-/// Ends what a start has begun, the last first, when the start fails: its threads must not go on with a folder that
-/// somebody else may take then, as a repair of the state does. Goes with the scope of the start. Used by one thread.
+/// Undoes the steps of a failed start in reverse order, so that no thread keeps using a folder that a state repair may
+/// take over. Runs when it goes out of scope. Not thread-safe.
 final class StartupRollback {
     private var steps: [() -> Void]
 
-    /// Begins with the groups' threads, started or not, and what serves them.
+    /// The first step stops the ticker and the groups, started or not, and closes the log.
     init(_ ticker: RequestTicker, _ runners: [GroupRunner], _ log: any DurableLog) {
         steps = [
             {
@@ -17,10 +17,10 @@ final class StartupRollback {
         ]
     }
 
-    /// What ends something that was just begun.
+    /// Adds the undo action for a step that has just been done.
     func add(_ step: @escaping () -> Void) { steps.append(step) }
 
-    /// The start has succeeded.
+    /// Cancels the rollback after a successful start.
     func keep() { steps = [] }
 
     deinit { for step in steps.reversed() { step() } }

@@ -1,7 +1,7 @@
 import Synchronization
 import Waiting
 
-/// Tells a thread that works now and then that it is to end, and lets it rest until then.
+/// An interruptible sleep for a periodic thread.
 package final class StopSignal: Sendable {
     private let stopped = Mutex(false)
     private let condition = MonotonicCondition()
@@ -17,9 +17,9 @@ package final class StopSignal: Sendable {
         condition.unlock()
     }
 
-    /// Waits, or returns at once when the thread is to end.
+    /// Sleeps until the time is up or `stop` is called.
     ///
-    /// - Returns: false when the thread is to end.
+    /// - Returns: false if the thread should exit.
     package func rest(seconds: Double) -> Bool {
         let end = MonotonicCondition.deadline(after: seconds)
         condition.lock()

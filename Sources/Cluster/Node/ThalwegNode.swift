@@ -9,7 +9,7 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// A running node: its parts, and the ways in.
+/// A running node: its parts and its gateways.
 package final class ThalwegNode: Sendable {
     package let commands: NodeCommands
     package let queries: NodeQueries
@@ -23,7 +23,7 @@ package final class ThalwegNode: Sendable {
     private let port = KnownPort()
     private let logger: Logger
 
-    /// - Throws: what keeps it from starting, in words for the operator.
+    /// - Throws: a message for the operator if the node cannot start.
     init(configuration: NodeConfiguration, logger: Logger) throws {
         try SQLiteVersion.check()
         let parts = try NodeParts(configuration, logger: logger)
@@ -80,10 +80,10 @@ package final class ThalwegNode: Sendable {
         ]
     }
 
-    /// Opens the data folder and recovers. A node that is alone takes the lead of all groups at once; one of a cluster
-    /// looks for the others; one of a cluster whose state or log is damaged gets its leader's state first.
+    /// Opens the data folder and recovers. A single server leads all groups at once. A cluster node connects to its
+    /// peers, and first fetches the leader's state if its own state or log is damaged.
     ///
-    /// - Throws: what keeps it from starting, in words for the operator.
+    /// - Throws: a message for the operator if the node cannot start.
     package static func start(configuration: NodeConfiguration, logger: Logger) async throws -> ThalwegNode {
         do {
             return try ThalwegNode(configuration: configuration, logger: logger)
@@ -142,10 +142,10 @@ package final class ThalwegNode: Sendable {
     /// Whether it is a single server, and no member of a cluster.
     package var isSingle: Bool { parts.cluster == nil }
 
-    /// The port that clients reach it on, once it is known.
+    /// Sets the client port, once it is bound.
     package func setPort(_ number: Int) { port.set(number) }
 
-    /// Takes the certificates of its folder for new connections.
+    /// Reloads the certificates, for new connections.
     package func reloadCertificates() {
         guard let cluster = parts.cluster else { return }
         do {
@@ -158,20 +158,20 @@ package final class ThalwegNode: Sendable {
         }
     }
 
-    /// Has the features read their files of settings again.
+    /// Makes the features reload their configuration files.
     package func reloadServices() { for service in parts.services { service.reload() } }
 
-    /// Hands the groups that this node leads to others, and waits for that a little.
+    /// Transfers the leadership of this node's groups, and waits briefly for that.
     package func handOver() async {
         let leading = parts.base.groups.hosted.filter { $0.view.withLock { $0.isLeader } }
-        // They go on if whoever waits here is cancelled: that is how a server ends when one of its services fails.
+        // Unstructured tasks, so that they survive the cancellation with which a failed service stops the server.
         let wishes = leading.map { runner in
             Task { await runner.requests.ask(.transferLeadership(to: nil), timeout: .seconds(2)) }
         }
         for wish in wishes { _ = await wish.value }
     }
 
-    /// Ends everything in order.
+    /// Shuts down gracefully.
     package func stop() async {
         for task in tasks { task.cancel() }
         administration.backups?.stop()

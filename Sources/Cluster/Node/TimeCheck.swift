@@ -2,10 +2,10 @@ import Identifiers
 import Logging
 import Synchronization
 
-/// Notices that a group's time is ahead of the clocks, as it is after a server has run with a clock that was ahead:
-/// group time never goes back, so timers, time-outs and long polls stand still until the clock gets there.
+/// Detects that a group's time is ahead of the clock, as happens after a server ran with a fast clock. Group time never
+/// goes back, so timers, time-outs and long polls stall until the clock catches up.
 final class TimeCheck: Sendable {
-    /// Clocks of a cluster may differ by half a second; what is below this nobody notices.
+    /// Smaller differences are ignored. The clocks of a cluster may differ by half a second.
     static let limitMilliseconds: Int64 = 2_000
 
     private struct State {
@@ -47,7 +47,7 @@ final class TimeCheck: Sendable {
         }
     }
 
-    /// Why timers do not run now, if they do not; what is only to come is in the log.
+    /// Why timers do not run now, or nil. A stall that is only expected is just logged.
     var trouble: String? {
         let finding = state.withLock { $0.finding }
         guard case .standsStill = finding else { return nil }
@@ -87,16 +87,16 @@ final class TimeCheck: Sendable {
 /// How a group's time relates to the clocks.
 enum TimeFinding: Equatable {
     case agrees
-    /// It is ahead of the time the node goes by, by so many milliseconds.
+    /// Group time is ahead of the node's clock by this many milliseconds.
     case standsStill(Int64)
-    /// The node's own time is ahead of the wall clock, by which the next start will go.
+    /// The node's clock is ahead of the wall clock, which the next start will use.
     case willStandStill(Int64)
 
     /// - Parameters:
     ///   - groupTime: of the last entry; 0 if there is none.
-    ///   - nodeTime: what the node takes the time to be.
-    ///   - wallTime: what the wall clock shows.
-    ///   - allowed: how far the node's time was told to be ahead of the wall clock.
+    ///   - nodeTime: from the node's clock.
+    ///   - wallTime: from the wall clock.
+    ///   - allowed: the configured offset of the node's clock.
     init(groupTime: GroupTime, nodeTime: WallTime, wallTime: WallTime, allowed: Int64) {
         let limit = TimeCheck.limitMilliseconds
         let aheadOfNode = groupTime - GroupTime(by: nodeTime)

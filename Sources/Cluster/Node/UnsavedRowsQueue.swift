@@ -3,7 +3,7 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Where searches ask for the rows that a group has in memory alone, and its thread hands them out.
+/// Searches' requests for a group's unsaved rows. The group's thread serves them.
 final class UnsavedRowsQueue: Sendable {
     enum Wanted: Sendable {
         case row(View, Key)
@@ -17,15 +17,15 @@ final class UnsavedRowsQueue: Sendable {
     }
 
     private let glances = Mutex<(open: [RowsRequest], isClosed: Bool)>(([], false))
-    /// In the present turn.
+    /// The number of pages selected in the current turn.
     private let picks = Atomic(0)
     private let mailbox: GroupMailbox
     private let clock: NodeClock
 
-    /// Milliseconds that somebody waits for a thread that a disk may hold up.
+    /// Milliseconds to wait for the group's thread, which a disk may stall.
     private static let patience: Int64 = 2_000
-    /// For so many searches of a turn the page is picked. Further ones, and those whose page takes long to pick, share
-    /// a copy of all rows at its end, so that no number of searches keeps the thread from its commands.
+    /// This many searches a turn get their own page of rows. Further ones, and those that are slow to select, share one
+    /// copy of all rows at the end of the turn, so that searches cannot starve commands.
     static let picksPerTurn = 8
 
     init(mailbox: GroupMailbox, clock: NodeClock) {
@@ -50,7 +50,7 @@ final class UnsavedRowsQueue: Sendable {
 
     /// Called by the group's thread after each step: under load a turn lasts until the next tick.
     ///
-    /// - Parameter state: nil if nothing of it may be shown.
+    /// - Parameter state: nil if it must not be read.
     func answer(from state: SQLiteState?, endsTurn: Bool) {
         let open = glances.withLock { exchange(&$0.open, with: []) }
         var waiting: [RowsRequest] = []
@@ -81,7 +81,7 @@ final class UnsavedRowsQueue: Sendable {
         picks.load(ordering: .relaxed) < Self.picksPerTurn && state?.picksQuickly(selection) ?? true
     }
 
-    /// Lets those go who have waited for too long.
+    /// Fails the requests that have timed out.
     func expire() {
         let now = clock.now
         let late = glances.withLock { glances in
@@ -92,7 +92,7 @@ final class UnsavedRowsQueue: Sendable {
         for glance in late { glance.answer(nil) }
     }
 
-    /// Nobody answers any more.
+    /// Fails all current and future requests.
     func close() {
         let left = glances.withLock { glances in
             defer { glances = ([], true) }

@@ -15,7 +15,7 @@ import Identifiers
 /// ```
 struct BackupFolder: Sendable {
     static let manifestName = "manifest"
-    /// Apart from `log`, because earlier releases refuse a chunk with more groups than the manifest.
+    /// Separate from `log`, because earlier releases reject a chunk with more groups than the manifest.
     static let addedLogName = "log-added"
 
     let path: String
@@ -72,7 +72,7 @@ struct BackupFolder: Sendable {
         do { return try decode(bytes) } catch { throw NodeFailure("\(error) (in '\(path)')") }
     }
 
-    /// The backup at a path, or all that are in it, oldest first; and why any others cannot be read.
+    /// Returns the backup at `path`, or all backups inside it, oldest first, and the errors of unreadable ones.
     static func all(at path: String) throws -> (sound: [BackupFolder], faults: [String]) {
         let names = try DataFolder.names(in: path)
         if names.contains(manifestName) { return ([try BackupFolder(path: path)], []) }

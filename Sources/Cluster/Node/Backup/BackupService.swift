@@ -59,7 +59,7 @@ final class BackupService: Sendable {
     /// Does not wait, since the backup disk may hang. The next backup removes what is left half written.
     func stop() { for task in state.withLock({ $0.tasks }) { task.cancel() } }
 
-    /// Asks for a backup that starts after this call. Requests that wait together share one.
+    /// Requests a backup that starts after this call. Concurrent requests share one backup.
     func request() { state.withLock { $0.status.requested = $0.status.started + 1 } }
 
     // MARK: Backups
@@ -101,7 +101,7 @@ final class BackupService: Sendable {
         }
     }
 
-    /// This node's one place for a backup that is being written or deleted.
+    /// The temporary folder for the backup that this node is writing or deleting.
     private var partial: String {
         "\(settings.directory)/\(String(access.base.folder.identity.directoryID, radix: 16)).partial"
     }
@@ -140,7 +140,7 @@ final class BackupService: Sendable {
         }
     }
 
-    /// Lists this node's backups and notes them in the status. Blocks.
+    /// Lists this node's backups and records them in the status. Blocks.
     @discardableResult
     private func survey() throws -> [BackupFolder] {
         let own = try BackupFolder.all(at: settings.directory).sound.filter {
@@ -158,7 +158,7 @@ final class BackupService: Sendable {
         let backups = try survey()
         let count = state.withLock { $0.schedule.expiredCount(backups: backups.map(\.manifest.time), now: now) }
         for backup in backups.prefix(count) {
-            // Renamed first, so that half a backup is never taken for a whole one.
+            // Rename first, so that a half-deleted backup is never mistaken for a complete one.
             try move(backup.path, to: partial)
             try removePartial()
         }
@@ -185,7 +185,7 @@ final class BackupService: Sendable {
         var groupCount = access.base.groups.placement.visibleCount
         while (try? await Task.sleep(for: .milliseconds(200))) != nil {
             let count = access.base.groups.placement.visibleCount
-            // The log of a new group is only kept for the archive from the first round that asks for it.
+            // A new group's log is retained for the archive only once a round has asked for it.
             if count != groupCount { (groupCount, due) = (count, min(due, .now + .seconds(1))) }
             let newest = status.backups.last?.name
             guard newest != followed || ContinuousClock.now >= due else { continue }

@@ -26,7 +26,7 @@ struct BackupWriter: Sendable {
         manifest.directoryID = base.folder.identity.directoryID
         manifest.version = base.configuration.version
 
-        // What is deleted while the copy goes on must not be collected before its turn.
+        // Keep deleted content from being garbage-collected before it is copied.
         let held = ContentBackup(access, folder: folder, pace: pace)
         held.hold(true)
         defer { held.hold(false) }
@@ -37,7 +37,7 @@ struct BackupWriter: Sendable {
         var copies: [GroupID: SnapshotManifest] = [:]
         var pins: [(group: GroupID, snapshot: PinnedSnapshot)] = []
         try await following(&archive) {
-            // Those of other nodes first: they cannot be pinned, and ours should not stay so for longer than needed.
+            // Remote groups first: they cannot be pinned, and local pins should be as short as possible.
             for (node, run) in sources where node != base.node {
                 let path = path(of: run.group)
                 copies[run.group] = try await access.fetch(run.group, atLeast: run.after, from: node, into: path)
@@ -92,7 +92,7 @@ struct BackupWriter: Sendable {
 
     private func path(of group: GroupID) -> String { "\(folder)/\(group)" }
 
-    /// Archives all that is committed now, which is after every snapshot.
+    /// Archives everything committed so far, which covers every snapshot.
     private func closeCut(_ archive: inout LogArchive) async throws {
         // A change of leader at this moment should not fail the backup.
         var rounds = 0
@@ -103,12 +103,12 @@ struct BackupWriter: Sendable {
         }
     }
 
-    /// Archives while something is done, so that a long copy does not make the nodes' logs grow.
+    /// Keeps archiving while `work` runs, so that a long copy does not make the nodes' logs grow.
     private func following(_ archive: inout LogArchive, _ work: () async throws -> Void) async throws {
         let follower = Task { [archive] in
             var archive = archive
             while (try? await Task.sleep(for: .seconds(5))) != nil {
-                // A failure that lasts shows in the next round of whoever goes on with the archive.
+                // A persistent failure surfaces in the caller's next round.
                 _ = try? await archive.catchUp(marksTime: false)
             }
             return archive

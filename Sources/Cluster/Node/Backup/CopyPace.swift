@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// Keeps a backup from taking the disk away from the node: limits its rate and syncs as it goes.
+/// Limits a backup's write rate and syncs periodically, so that it does not starve the node's disk.
 package final class CopyPace: Sendable {
     /// More unsynced bytes than this would hold up the next sync of the log.
     private static let stepBytes = 4 << 20
@@ -34,8 +34,8 @@ package final class CopyPace: Sendable {
         }
         guard bytes >= Self.stepBytes else { return }
         progress(bytes)
-        // Nobody reads a backup soon. In the cache it would push out what the node needs, and to get fresh pages for it
-        // took more processor time than all the rest of the copy.
+        // Drop the backup from the page cache. It would evict the node's data, and allocating fresh pages costs more
+        // processor time than the rest of the copy.
         try FolderSync.settle(folder, keepsCached: false)
         try data.checkReserve(writingTo: folder)
         try rest(seconds: Double(bytes) / Double(bytesPerSecond) - start.duration(to: .now) / .seconds(1))
@@ -44,7 +44,7 @@ package final class CopyPace: Sendable {
 }
 
 extension DataFolder {
-    /// Backups that share the data's file system give up well before the node would have to refuse commands.
+    /// Fails a backup on the data folder's file system well before the node would have to refuse commands.
     package func checkReserve(writingTo folder: String) throws {
         var (own, other) = (stat(), stat())
         guard stat(path, &own) == 0, stat(folder, &other) == 0, own.st_dev == other.st_dev, let space = space(),

@@ -15,10 +15,10 @@ struct LogArchive: Sendable {
     let folder: String
     /// The next chunk to write; has no entries.
     private(set) var next: LogChunk
-    /// For a recovery, the node to read each group from. Its log counts to the end, committed or not.
+    /// For a recovery, the node to read each group from. Its whole log is used, committed or not.
     let survivors: [GroupID: NodeID]?
 
-    /// Nil where whoever archives copies the features' files.
+    /// Nil if the caller copies the features' files itself.
     var content: ContentBackup?
     /// How many groups have a snapshot in the backup. While this is nil, an added group breaks the archive.
     var snapshotCount: Int?
@@ -35,7 +35,7 @@ struct LogArchive: Sendable {
         self.survivors = survivors
     }
 
-    /// Archives what is new. After a failure the next round goes on from the last chunk that was written.
+    /// Archives what is new. After a failure the next round continues from the last chunk that was written.
     ///
     /// - Parameter marksTime: whether to write a chunk even without entries, to record how far the archive reaches.
     /// - Returns: a group for which no quorum confirmed that nothing is missing; then `next.time` stays as it was.
@@ -43,7 +43,7 @@ struct LogArchive: Sendable {
         let start = access.base.clock.now
         let (sources, unconfirmed) = try await findSources()
 
-        // Before the entries that name them. A failure must not hold up the log, so it is told afterwards.
+        // Copy content before the entries that refer to it. A failure must not block the log, so it is thrown later.
         var failure: (any Error)?
         do { if unconfirmed == nil { try await content?.catchUp() } } catch { failure = error }
 
@@ -69,7 +69,7 @@ struct LogArchive: Sendable {
         return unconfirmed
     }
 
-    /// Finds a source for each run, and begins a run for each added group. One that has not started yet has no source.
+    /// Finds a source for each run, and starts a run for each added group. A group that has not started has no source.
     private mutating func findSources() async throws -> (sources: [Source?], unconfirmed: GroupID?) {
         var unconfirmed: GroupID?
         var sources: [Source?] = []
@@ -85,7 +85,7 @@ struct LogArchive: Sendable {
                 if found?.excerpt.isConfirmed != true { unconfirmed = unconfirmed ?? run.group }
                 sources.append(found)
             }
-            // Asked last, so that the entries up to those sources' ends name no group that the archive lacks.
+            // Query the groups last, so that the entries up to the sources' ends name no group that the archive lacks.
             let groups = try await access.groups(isCurrent: sources[0]?.excerpt.isConfirmed ?? false)
             let known = Set(next.runs.map(\.group))
             let added = groups.filter { !known.contains($0) }
@@ -125,7 +125,7 @@ struct LogArchive: Sendable {
         try await offload { [folder, hasAddedGroups, data = access.base.folder] in
             try data.checkReserve(writingTo: folder)
             let log = "\(folder)/\(hasAddedGroups ? BackupFolder.addedLogName : "log")"
-            // Not with its parents: a backup that has vanished must not come back as a part of one.
+            // Create no parent folders: a deleted backup must not reappear as a fragment.
             if hasAddedGroups, mkdir(log, 0o750) == 0 { _ = DataFolder.syncFolder(folder) }
             try DataFolder.writeDurably(chunk.encoded(), to: BackupFolder.chunkName(chunk.number), in: log)
         }

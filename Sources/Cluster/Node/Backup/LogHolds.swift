@@ -1,7 +1,7 @@
 import Identifiers
 import Synchronization
 
-/// Keeps a group's log from being cut below what backups still have to read.
+/// Prevents compaction of log entries that backups still have to read.
 ///
 /// A hold expires unless its reader makes progress, so a backup disk that hangs or is full cannot fill the data disk.
 final class LogHolds: Sendable {

@@ -105,11 +105,11 @@ package struct Recovery: Sendable {
         }
     }
 
-    /// The sound replicas of every group, in the order of `nodes`.
+    /// The healthy replicas of every group, in the order of `nodes`.
     private func survey(_ access: ReplicaAccess, _ nodes: [NodeID]) async throws -> [GroupID: [Survivor]] {
         let groups = try await access.groups(isCurrent: false)
         let request = ExcerptRequest(reader: 0, confirms: true)
-        // All at once, because each may wait in vain for its quorum.
+        // Concurrently, because each request may time out waiting for its quorum.
         let found = await withTaskGroup(of: Survivor?.self) { tasks in
             for group in groups {
                 for node in nodes {

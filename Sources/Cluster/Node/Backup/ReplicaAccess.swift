@@ -17,10 +17,10 @@ struct ReplicaAccess: Sendable {
 
     let base: NodeBase
     let files: GroupFiles
-    /// Those of the features, for their own files.
+    /// The features' services, which back up their own files.
     var services = Services()
 
-    /// This node, then those that it is connected to.
+    /// This node, followed by the connected peers.
     var nodes: [NodeID] { [base.node] + (base.link?.reach.connected.sorted() ?? []) }
 
     /// All groups of the cluster, as the saved state of group 0 lists them.
@@ -34,7 +34,7 @@ struct ReplicaAccess: Sendable {
         return try await base.queryThreads.runIfActive { try source.folder.file(of: source.generation).clusterGroups() }
     }
 
-    /// Asks the first of some nodes that has a sound replica of the group.
+    /// Asks the first of `nodes` that has a healthy replica of the group.
     func excerpt(
         of group: GroupID,
         _ request: ExcerptRequest,
@@ -45,7 +45,7 @@ struct ReplicaAccess: Sendable {
         for node in nodes {
             do {
                 let excerpt = try await ask(node, request, group)
-                // A replica that has just been moved away hears of no leader, while the others do. Group 0 never moves.
+                // A replica that was just moved away has no leader, while the others do. Group 0 never moves.
                 if excerpt.isConfirmed || !request.confirms || group == .cluster { return (node, excerpt) }
                 unconfirmed = unconfirmed ?? (node, excerpt)
             } catch {
@@ -65,7 +65,7 @@ struct ReplicaAccess: Sendable {
         return try ReplicaExcerpt(decoding: await link.request(payload, to: node, timeout: .seconds(30)))
     }
 
-    /// Answers another node.
+    /// Responds to another node's request.
     func answer(_ request: ExcerptRequest, _ group: GroupID, to incoming: IncomingRequest) async {
         guard let excerpt = try? await answer(request, group) else { return incoming.refuse() }
         incoming.reply(excerpt.encoded())
@@ -146,7 +146,7 @@ struct ReplicaAccess: Sendable {
         return try await fetch.run(first, of: &search).manifest
     }
 
-    /// Keeps this node's state and history of a group as they are now, to be copied into a new folder.
+    /// Pins this node's current state and history of a group, to be copied into a new folder.
     func pin(_ group: GroupID, for folder: String, pace: CopyPace) async throws -> PinnedSnapshot {
         let source = try source(group)
         return try await offload {

@@ -5,7 +5,7 @@ import JSON
 
 /// Lists, verifies and restores backups without a server. All calls block and return a report in JSON.
 package enum Restore {
-    /// Told what is being done now.
+    /// Receives a description of the current step.
     package typealias Progress = @Sendable (String) -> Void
 
     /// The backups in a folder, and the times that each can restore.
@@ -115,7 +115,7 @@ package enum Restore {
         report.set("toSupply", .array(toSupply.map { .string($0) }))
     }
 
-    /// A node of the old cluster that comes back must find no one to talk to.
+    /// Requires a new cluster id, so that returning nodes of the old cluster cannot connect.
     static func check(_ founder: ClusterSettings?, replaces clusterID: String) throws {
         guard let founder, founder.clusterID == clusterID else { return }
         throw NodeFailure(

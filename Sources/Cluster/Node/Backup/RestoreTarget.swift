@@ -41,7 +41,7 @@ final class RestoreTarget: Sendable {
         )
     }
 
-    /// Keeps a server from starting in a folder without an identity in which a restore was begun.
+    /// Prevents a server from starting in the folder of an unfinished restore.
     static func checkFinished(_ path: String) throws {
         guard access("\(path)/\(markerName)", F_OK) == 0 else { return }
         throw DataFolderError(
@@ -56,7 +56,7 @@ final class RestoreTarget: Sendable {
         for name in Self.ownNames + contentNames { try? FileManager.default.removeItem(atPath: "\(path)/\(name)") }
     }
 
-    /// Makes the folder that of a single server, or of the first node of a new cluster.
+    /// Turns the folder into a single server or the first node of a new cluster.
     func finish(_ groups: [RestoredGroup], as cluster: ClusterSettings?, noting report: inout JSONObject) throws {
         let identity = FolderIdentity(
             clusterID: cluster?.clusterID ?? String(UInt64.random(in: 1 << 60 ... .max), radix: 16),

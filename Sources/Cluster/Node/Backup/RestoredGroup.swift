@@ -23,7 +23,7 @@ final class RestoredGroup {
     var voided: Set<LogIndex> = []
     /// Digests of the live state, by index.
     var samples: [LogIndex: StateDigest] = [:]
-    /// Counts the snapshot's own digest, too, if its rows were summed up.
+    /// Includes the snapshot's own digest, if its rows were verified.
     private(set) var comparedDigests: Int
     /// Whether the group was added after the backup began, so that it has no snapshot.
     let isAdded: Bool
@@ -75,7 +75,7 @@ final class RestoredGroup {
         earliestEnd = max(position.appliedIndex, archiver?.furthestIndex ?? .zero)
     }
 
-    /// Begins a group that was added after the backup: like its founders, with an empty state.
+    /// Creates a group that was added after the backup, with an empty state like its founders'.
     init(
         added group: GroupID,
         at time: WallTime,
@@ -108,7 +108,7 @@ final class RestoredGroup {
         try archiver?.begin(after: Founding.index, now: GroupTime(by: time))
     }
 
-    /// The state beside the history: one processor cannot hash as fast as a good disk writes.
+    /// Copies state and history in parallel, because one processor cannot hash as fast as a good disk writes.
     private static func copy(_ snapshot: SnapshotManifest, from source: String, to folder: String) throws {
         let lanes = [snapshot.files.prefix(1), snapshot.files.dropFirst()]
         let outcomes = Mutex<[Result<Void, any Error>]>(lanes.map { _ in .success(()) })
@@ -135,19 +135,18 @@ final class RestoredGroup {
 
     // MARK: Transfers between groups
 
-    /// Tells the cut how far the state is with its transfers.
+    /// Records the state's transfer sequence numbers in the cut.
     func noteLinks(in cut: inout ConsistentCut) throws {
         try coordinator.noteLinks(of: group, state: state, at: position.appliedIndex, in: &cut)
     }
 
-    /// Tells the cut about the transfers in an entry.
+    /// Records an entry's transfers in the cut.
     func noteTransfers(of entry: LogEntry, in cut: inout ConsistentCut) throws {
         guard entry.index > position.appliedIndex, !voided.contains(entry.index) else { return }
         try replay.visitEvents(of: entry) { coordinator.noteTransfer($0, of: group, at: entry.index, in: &cut) }
     }
 
-    /// Skips the numbers of transfers that this group has lost, so that later ones are neither held up nor taken for
-    /// repetitions.
+    /// Skips the sequence numbers of lost transfers, so that later ones are neither blocked nor treated as duplicates.
     func skip(_ gap: ConsistentCut.Gap) throws {
         let rows = state.rows(GroupLinkRecord.self)
         var record = GroupLinkRecord.blank
@@ -166,7 +165,7 @@ final class RestoredGroup {
         let entries = run.entries.filter { $0.index > position.appliedIndex && $0.index <= end }
         for entry in entries {
             try replay.apply(entry, isVoid: voided.contains(entry.index), to: state, at: &position)
-            // The digest covers the members, whose changes are not replayed. Nor are an added group's known.
+            // The digest covers the membership, whose changes are not replayed and which is unknown for an added group.
             if entry.kind != .normal || isAdded { samples = [:] }
             if let expected = samples[entry.index] {
                 guard !expected.contradicts(state.digest) else {
@@ -182,7 +181,7 @@ final class RestoredGroup {
         try archiver?.append(entries: entries.map { try HistoryEntry($0) }, now: position.time)
     }
 
-    /// Has another thread write the rows while the replay goes on, as on a node.
+    /// Saves the rows on another thread while the replay continues, as a node does.
     private func saveMeanwhile() throws {
         try state.beginSaving(position)
         DispatchQueue.global().async { [saving = state.saving] in saving?.run() }
@@ -193,8 +192,8 @@ final class RestoredGroup {
         try state.checkpointIfNeeded()
     }
 
-    /// Forgets what the placement table says about the old nodes, whose ids new ones may have. Its counts stay, since
-    /// they decide which group has the receipt of an idempotency key.
+    /// Removes the old nodes from the placement table, because new nodes may reuse their ids. The group counts stay,
+    /// since they decide which group has the receipt of an idempotency key.
     private func placeAllGroups(on nodes: [NodeID]) throws {
         guard var layout = try state.clusterLayout() else { return }
         let old = try PlacementTable(version: layout.version, counts: layout.counts, content: layout.content)
@@ -214,7 +213,7 @@ final class RestoredGroup {
             throw NodeFailure("Expected room for new keys in group \(group), but there is none; check the clock")
         }
         position.keyCounter = counter
-        // Or the save that is under way would be taken for the durable one.
+        // Otherwise the save in progress would be mistaken for the durable one.
         try state.endSaving()
         try state.begin()
         try state.setMembership(members.encoded())

@@ -12,12 +12,12 @@ import StateStore
 /// Installs a backup's snapshots in a new data folder and replays its log to a consistent cut. Blocks.
 struct RollForward {
     enum Purpose {
-        /// Trusts files with the right hash: their rows were summed up when the backup was taken
+        /// Trusts files with the right hash: their rows were verified when the backup was taken
         /// (`docs/internals/backups.md`).
         case restore
-        /// Sums up the rows again.
+        /// Verifies the rows against the digest again.
         case verify
-        /// The same for a scratch copy of the survivors of a lost majority, which is moved, and may have gaps.
+        /// Like `verify`, for a temporary copy of the survivors of a lost majority. It is moved, and may have gaps.
         case salvage
     }
 
@@ -28,7 +28,7 @@ struct RollForward {
     private(set) var groups: [RestoredGroup] = []
     /// Empty for every backup of a cluster that had its quorums.
     private(set) var gaps: [ConsistentCut.Gap] = []
-    /// Objects whose content is missing or damaged. They do not keep everything else from being restored.
+    /// Objects whose content is missing or damaged. They do not fail the restore.
     private var lostObjects: [String] = []
     private var time: WallTime
     private var chunkCount: Int64 = 0

@@ -7,24 +7,23 @@ package import ReplicaCore
 import StateStore
 import Synchronization
 
-/// What connects a node with the others: where they are, and the way to them. What comes from them goes to
-/// `PeerTraffic`.
+/// Holds the peers' addresses and sends messages to them. `PeerTraffic` handles incoming messages.
 package final class ClusterLink: Sendable {
     private let transport = Mutex<ClusterTransport?>(nil)
     private let connected = Mutex<Set<NodeID>>([])
-    /// Addresses by group, and those the node was given before it knew any group's members.
+    /// Member addresses by group, and the seed addresses used before any membership is known.
     private let addresses: Mutex<(groups: [GroupID: Membership], seeds: [NodeID: PeerAddress])>
-    /// Who refuses this node because another has its identity.
+    /// The peers that reject this node because another process has its identity.
     let conflict = IdentityConflict()
     let sites = SiteDirectory()
-    /// Which data folders the others have.
+    /// The data folder id of each peer.
     private let directories: PeerDirectories
     let node: NodeID
-    /// Of the states, commands and answers that other nodes send.
+    /// Decodes the states, commands and responses that other nodes send.
     let schema: Schema
     private let logger: Logger
 
-    /// - Parameter seeds: where others are who know where the members are.
+    /// - Parameter seeds: the addresses to dial until the membership is known.
     init(node: NodeID, directories: PeerDirectories, seeds: [NodeID: PeerAddress], schema: Schema, logger: Logger) {
         self.schema = schema
         self.directories = directories
@@ -33,7 +32,7 @@ package final class ClusterLink: Sendable {
         self.logger = logger
     }
 
-    /// Knows where others are from the node's own settings.
+    /// Takes the seed addresses from the node's settings.
     convenience init(_ settings: ClusterSettings, node: NodeID, folder: DataFolder, schema: Schema, logger: Logger)
         throws
     {
@@ -66,23 +65,23 @@ package final class ClusterLink: Sendable {
         connected.withLock { if isConnected { $0.insert(peer) } else { $0.remove(peer) } }
     }
 
-    /// Whom this node reaches.
+    /// The peers that this node is connected to.
     package var reach: MemberReach { MemberReach(node: node, connected: connected.withLock { $0 }) }
 
     // MARK: Addresses
 
-    /// - Parameter membership: nil for a group that this node has no replica of any more.
-    /// - Returns: whether who refused this node for its identity is no member any more, and nobody else does.
+    /// - Parameter membership: nil if this node no longer has a replica of the group.
+    /// - Returns: whether an identity conflict has ended, because all peers that reported it were removed.
     func membersChanged(_ group: GroupID, _ membership: Membership?) -> Bool {
         membersChanged([(group, membership)])
     }
 
-    /// The same for many groups: each call looks at all that there are.
+    /// Updates many groups at once, since each call visits all groups.
     func membersChanged(_ changes: [(group: GroupID, membership: Membership?)]) -> Bool {
         let members = addresses.withLock { known -> Set<NodeID>? in
             for (group, membership) in changes { known.groups[group] = membership }
             let all = known.groups.values.map { Set($0.configuration.allMembers) }
-            // A node that joins does not know them before its first snapshots.
+            // A joining node does not know the members before its first snapshots.
             return all.contains { $0.isEmpty } ? nil : all.reduce(into: []) { $0.formUnion($1) }
         }
         var isOver = false
@@ -95,7 +94,7 @@ package final class ClusterLink: Sendable {
         return isOver
     }
 
-    /// Dials every member of any group; before the first members are known, those the node was told of.
+    /// Dials every member of any group, or the seeds until members are known.
     private func dial() {
         let peers = addresses.withLock { known -> [NodeID: PeerAddress] in
             var peers: [NodeID: PeerAddress] = [:]
@@ -121,7 +120,7 @@ package final class ClusterLink: Sendable {
         return try await transport.request(payload, to: peer, timeout: timeout)
     }
 
-    /// As `request`, for one who cannot wait: `finish` is called once, and must return at once.
+    /// Like `request`, with a callback. `finish` is called once and must not block.
     package func ask(
         _ payload: [UInt8],
         of peer: NodeID,
@@ -137,7 +136,7 @@ package final class ClusterLink: Sendable {
 
     func cancel(_ ticket: RequestTicket) { transport.withLock { $0 }?.cancel(ticket) }
 
-    /// Tells members something of this node's state. What is lost is said again if it matters.
+    /// Sends a state report to members. Best effort: the replica repeats reports that matter.
     func tell(_ report: StateReport, of group: GroupID, to members: [NodeID]) {
         let payload = ForwardedRequest.stateReported(group: group, report).encoded()
         for member in members where member != node {
@@ -145,6 +144,6 @@ package final class ClusterLink: Sendable {
         }
     }
 
-    /// The transport itself, for downloads.
+    /// The underlying transport, for file downloads.
     package var files: ClusterTransport? { transport.withLock { $0 } }
 }

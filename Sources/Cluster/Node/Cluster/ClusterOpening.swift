@@ -3,18 +3,18 @@ import Gateway
 import Glibc
 import Outcomes
 
-/// Turns a single server into a cluster of one node, which others can join (`docs/internals/cluster.md`).
+/// Turns a single server into a one-node cluster that others can join (`docs/internals/cluster.md`).
 ///
-/// The operator's wish is the file `opening` in the data folder. Whoever next has the folder to themselves marks the
-/// identity and renames that file to `cluster`; after a crash between the two, the next start does the rest.
+/// The request is the file `opening` in the data folder. The next process to lock the folder marks the identity and
+/// renames that file to `cluster`. After a crash between the two steps, the next start finishes.
 package enum ClusterOpening {
     private static let wishName = "opening"
-    /// Why the last wish was not granted.
+    /// The file that says why the last request was refused.
     private static let refusalName = "opening-refused"
 
-    /// Asks for it, and returns once the folder is that of a cluster's node. A running server does it by itself.
+    /// Writes the request and waits until the folder belongs to a cluster node. A running server converts itself.
     ///
-    /// - Throws: `DataFolderError` that says what is in the way; the server is then as it was.
+    /// - Throws: `DataFolderError` with the reason. The server is then unchanged.
     package static func request(_ settings: ClusterSettings, folder: String) async throws {
         var wish = settings
         wish.origin = .single
@@ -31,7 +31,7 @@ package enum ClusterOpening {
         unlink("\(folder)/\(refusalName)")
         try DataFolder.writeDurably(wish.encoded(), to: wishName, in: folder)
         let deadline = ContinuousClock.now + .seconds(120)
-        // A server that is starting anew lets go of its folder for a moment, so it is only looked at once.
+        // A restarting server releases its folder briefly, so check the lock only once.
         if !DataFolder.isLocked(folder) { try complete(folder: folder) }
         while access("\(folder)/\(wishName)", F_OK) == 0 {
             guard ContinuousClock.now < deadline else {
@@ -47,11 +47,11 @@ package enum ClusterOpening {
         throw DataFolderError("the server stays as it is: \(reason)")
     }
 
-    /// Whether there is a wish that this process can grant. One that it cannot is refused: its user, or its sandbox,
-    /// may not be the operator's.
+    /// Whether there is a request that this process can carry out. Refuses one that it cannot: the server's user or
+    /// sandbox may differ from the operator's.
     package static func isDue(folder: String) -> Bool { wish(in: folder) != nil }
 
-    /// Grants the wish, if there is one. To be called while no node runs in the folder.
+    /// Carries out the request, if there is one. Call it only while no node runs in the folder.
     package static func complete(folder: String) throws {
         guard access("\(folder)/\(wishName)", F_OK) == 0 else { return }
         let lock = try DataFolder.lockFolder(folder)
@@ -66,7 +66,7 @@ package enum ClusterOpening {
         }
     }
 
-    /// Has the node's address replicated, by which those who join will find it.
+    /// Replicates the node's address, so that joining nodes can find it.
     static func announce(_ settings: ClusterSettings, _ administration: NodeAdministration) async {
         guard settings.origin == .single else { return }
         let change = ClusterChange.addLearner(node: settings.nodeID, address: settings.address.description)
@@ -95,12 +95,12 @@ package enum ClusterOpening {
         }
     }
 
-    /// Whatever would keep the node from starting with these settings.
+    /// Throws if the node could not start with these settings.
     private static func check(_ wish: ClusterSettings, _ folder: String) throws {
         guard let identity = try DataFolder.readIdentity(folder)?.identity else {
             throw DataFolderError("Expected the data folder of a server, but '\(folder)' has none; correct --data")
         }
-        // The id stays, so that the server's backups are the cluster's.
+        // Keep the id, so that the server's backups stay valid for the cluster.
         let own = String(repeating: "0", count: max(0, 16 - identity.clusterID.count)) + identity.clusterID
         guard wish.clusterID == own, wish.nodeID == identity.nodeID else {
             throw DataFolderError(
@@ -118,7 +118,7 @@ package enum ClusterOpening {
         }
     }
 
-    /// Files that another user makes in the folder, the server could not read.
+    /// The server could not read files that another user creates in its folder.
     private static func checkOwner(of folder: String) throws {
         var facts = stat()
         guard stat("\(folder)/\(IdentityFile.name)", &facts) == 0, facts.st_uid != geteuid() else { return }

@@ -5,11 +5,11 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Keeps `CrashMarks`, and lets the nodes tell each other what has ended their processes.
+/// Holds the `CrashMarks`, and exchanges crash records with other nodes.
 final class CrashTracker: Sendable {
     private let marks: Mutex<CrashMarks>
     private let file: CrashFile
-    /// Tells the replica of a group.
+    /// Delivers an input to a group's replica.
     private let report: @Sendable (_ group: GroupID, ReplicaInput) -> Void
 
     init(file: CrashFile, report: @escaping @Sendable (_ group: GroupID, ReplicaInput) -> Void) {
@@ -18,27 +18,27 @@ final class CrashTracker: Sendable {
         marks = Mutex(CrashMarks(own: file.takeCrashes()))
     }
 
-    /// What has ended this node's process.
+    /// This node's crash records.
     var own: [CrashRecord] { marks.withLock { $0.own } }
 
-    /// Takes note of what has ended the process of another node.
+    /// Adds another node's crash records.
     func note(_ records: [CrashRecord], of node: NodeID) {
         marks.withLock { $0.note(records, of: node) }
         reportGuilty()
     }
 
-    /// Has replicas quarantine what ended processes too often.
+    /// Asks replicas to quarantine items that have caused too many crashes.
     func reportGuilty() {
         for (group, input) in marks.withLock({ $0.takeGuilty() }) { report(group, input) }
     }
 
-    /// It is quarantined by a committed event, or gone: it is to blame for nothing any more.
+    /// Clears a mark once its quarantine is committed or its item is gone.
     func settle(_ mark: ExecutionMark, group: GroupID) {
         file.forget(group, mark)
         marks.withLock { $0.settle(mark, group: group) }
     }
 
-    /// Tells another node, and hears from it.
+    /// Exchanges crash records with a peer.
     func exchange(with node: NodeID, over link: ClusterLink) async {
         for _ in 0..<20 {
             do {
@@ -48,7 +48,7 @@ final class CrashTracker: Sendable {
                 if case .crashes(let records) = decoded { note(records, of: node) }
                 return
             } catch {
-                // The stream for requests may not stand yet.
+                // The request stream may not be connected yet.
                 try? await Task.sleep(for: .milliseconds(250))
             }
         }

@@ -8,39 +8,39 @@ import Records
 import ReplicaCore
 import StateMachine
 
-/// What one node asks of another: of the leader of a group, mostly. Times are durations, since clocks differ.
+/// A request from one node to another, usually to a group's leader. Times are durations, since clocks differ.
 enum ForwardedRequest: Hashable, Sendable {
-    /// Something for the leader; answered with a `ForwardedAnswer`.
+    /// A request for the leader; answered with a `ForwardedAnswer`.
     case errand(group: GroupID, ForwardedLeaderRequest)
-    /// The leader of the sending group hands something over; not answered with a result.
+    /// An internal command from another group's leader; has no result.
     case schedule(group: GroupID, InternalCommand)
-    /// The caller of an errand has left; not answered with a result.
+    /// The caller of a forwarded request has left; has no result.
     case dismiss(group: GroupID, RequestID)
     /// The sender takes a backup; answered with a `ReplicaExcerpt`.
     case excerptWanted(group: GroupID, ExcerptRequest)
-    /// The sender's site and election priority; not answered with a result.
+    /// The sender's site and election priority; has no result.
     case labels(NodeLabels)
-    /// The leader is making a snapshot for the receiver: a `SnapshotOffer` of its draft. Answered with nothing.
+    /// The leader is making a snapshot for the receiver. Carries a `SnapshotOffer` of its draft; has no result.
     case snapshotAnnounced(group: GroupID, draft: [UInt8])
     /// The snapshot that the leader offered could not be fetched.
     case snapshotFailed(group: GroupID)
-    /// What has ended the process of the sender; answered with the same of the receiver.
+    /// The sender's crash records; answered with the receiver's.
     case crashes([CrashRecord])
-    /// A node wants another state in place of its own; answered with a `StateResponse`.
+    /// The sender needs a replacement for its state; answered with a `StateResponse`.
     case snapshotWanted(group: GroupID, StateRequest)
-    /// What the sender says of its state; not answered with a result.
+    /// A report on the sender's state; has no result.
     case stateReported(group: GroupID, StateReport)
     /// The sender compares states; answered with a `ComparisonAnswer`.
     case compareState(group: GroupID, session: UInt64, ComparisonQuestion)
-    /// The sender lives, and so do its groups that sleep; answered with nothing.
+    /// A node heartbeat, which stands in for those of sleeping groups; has no result.
     case signOfLife
-    /// Somebody wants something of a group that sleeps; answered with nothing.
+    /// Wakes a sleeping group; has no result.
     case wake(group: GroupID)
-    /// Which groups the sender leads; not answered with a result.
+    /// The groups that the sender leads; has no result.
     case nodeReported(NodeReport)
     /// The sender has no replica of the group; answered by `PlacedQueries`.
     case query(group: GroupID, GroupQuery, isStale: Bool)
-    /// Somebody looks at the receiver through the sender; answered by `NodeInspection`, like `logWanted`.
+    /// The sender inspects the receiver for a client; answered by `NodeInspection`, like `logWanted`.
     case figuresWanted
     case logWanted(after: Int)
 
@@ -49,7 +49,7 @@ enum ForwardedRequest: Hashable, Sendable {
     /// Whether these bytes are a client's command of more than 4 KiB. Commands may overtake each other.
     static func isLargeCommand(_ bytes: [UInt8]) -> Bool { bytes.count > 4 << 10 && bytes.starts(with: [version, 0]) }
 
-    /// The kinds above. Features have the others: see `PeerRequest`.
+    /// The kind numbers of the cases above. Features use the others: see `PeerRequest`.
     static let kinds = Set<UInt8>(0...13).union([50, 51, 81, 82, 187, 188])
 
     func encoded() -> [UInt8] {
@@ -116,7 +116,7 @@ enum ForwardedRequest: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// The head of a request that concerns no group of instances.
+    /// Writes the header of a request that concerns no group of instances.
     private static func begin(_ kind: UInt8, _ writer: inout ByteWriter) {
         writer.write(kind)
         writer.write(GroupID.cluster)
@@ -300,7 +300,7 @@ extension MemberChange {
     }
 }
 
-/// A replica's answer on its way to the node that forwarded the request.
+/// Encodes a replica's response for the node that forwarded the request.
 enum ForwardedAnswer {
     static func encode(_ answer: RequestOutcome) -> [UInt8] {
         var writer = ByteWriter(reserving: 128)
@@ -326,14 +326,14 @@ enum ForwardedAnswer {
         writer.write(reason)
     }
 
-    /// What came of a request to another node.
+    /// Converts the result of a request to another node into an outcome.
     static func outcome(_ result: Result<[UInt8], TransportError>, of node: NodeID, by catalogue: Catalogue)
         -> RequestOutcome
     {
         do {
             return try decode(try result.get(), by: catalogue)
         } catch let error as TransportError {
-            // It would be the same with any leader.
+            // Retrying with another leader would fail too.
             if error.code == .invalid { return .failed(reason: "node \(node): \(error)") }
             if error.isSurelyNotExecuted { return .misdirected(reason: "node \(node): \(error)") }
             return .unknown(reason: "node \(node): \(error)")

@@ -1,14 +1,14 @@
-/// How fast a group notices that its leader is gone.
+/// How quickly a group detects the loss of its leader.
 ///
-/// A follower waits 600 to 1,200 ms for a sign of life that comes every 100 ms before it asks for votes. The lower
-/// bound must outlast what happens on sound machines: a disk that syncs for 100 to 300 ms, a busy core, a lost packet
-/// that TCP sends again after 200 ms. The upper bound keeps the silence of a host below two seconds, vote included. A
-/// process that dies is noticed without these times, by the refused connection (`docs/internals/cluster.md`).
+/// Heartbeats come every 100 ms, and a follower campaigns after 600 to 1,200 ms without one. The lower bound must
+/// outlast the pauses of healthy machines: a sync of 100 to 300 ms, a busy core, a TCP retransmission after 200 ms. The
+/// upper bound keeps the failover from a silent host below two seconds, election included. A crashed process is
+/// detected sooner, by its refused connection (`docs/internals/cluster.md`).
 enum GroupTiming {
     static let heartbeatTicks = 2
     static let electionTicks = 12
     static let splitVoteTicks = 3
-    /// How long the news that something is committed waits for the next entries to go along with: longer than a client
-    /// that sends one command after the other takes for the next one, and far shorter than a heartbeat.
+    /// How long a new commit index waits to be sent with the next entries: longer than a sequential client needs for
+    /// its next command, and far shorter than a heartbeat.
     static let commitNoticeMilliseconds: Int64 = 5
 }

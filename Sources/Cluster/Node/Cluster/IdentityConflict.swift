@@ -2,9 +2,9 @@ import Identifiers
 import RaftCore
 import Synchronization
 
-/// Which other nodes refuse this one because another has its identity: a process that runs from a copy of its data
-/// folder, or a folder that they know under the same node id. As long as one does, this node serves nothing: what it
-/// has may be old, and what it says would be taken for the word of the other.
+/// Tracks the peers that reject this node because another has its identity: a process running from a copy of its data
+/// folder, or another folder with the same node id. While any peer does, this node serves nothing, because its data may
+/// be stale and its messages would be attributed to the other.
 final class IdentityConflict: Sendable {
     private struct State {
         var final: String?
@@ -22,11 +22,11 @@ final class IdentityConflict: Sendable {
 
     private let state = Mutex(State())
 
-    /// Why nothing is served; nil when nobody refuses this node.
+    /// Why the node serves nothing; nil if no peer rejects it.
     var reason: String? { state.withLock { $0.reason } }
 
-    /// - Parameter isFinal: whether only a new start may change it.
-    /// - Returns: whether it is the first refusal.
+    /// - Parameter isFinal: whether the rejection lasts until a restart.
+    /// - Returns: whether it is the first rejection.
     func refused(by node: NodeID, reason: String, isFinal: Bool) -> Bool {
         state.withLock { state in
             let isFirst = state.reason == nil
@@ -35,9 +35,9 @@ final class IdentityConflict: Sendable {
         }
     }
 
-    /// What those said who are members no more counts no more.
+    /// Drops the rejections of nodes that are no longer members.
     ///
-    /// - Returns: whether nobody else refuses this node.
+    /// - Returns: whether this removed the last rejection.
     func keepMembers(_ members: Set<NodeID>) -> Bool {
         state.withLock { state in
             let kept = state.refusals.filter { members.contains($0.key) }
@@ -47,9 +47,9 @@ final class IdentityConflict: Sendable {
         }
     }
 
-    /// The node talks to this one after all.
+    /// Records that a peer accepts this node again.
     ///
-    /// - Returns: whether it was the last that refused.
+    /// - Returns: whether this removed the last rejection.
     func accepted(by node: NodeID) -> Bool {
         state.withLock { state in
             guard state.refusals.removeValue(forKey: node) != nil else { return false }

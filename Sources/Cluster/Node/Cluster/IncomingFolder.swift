@@ -5,21 +5,21 @@ import ReplicaCore
 import StateStore
 import Synchronization
 
-/// The folder in which a group's snapshots arrive. What has arrived of a file is kept as long as the next snapshot
-/// names the same one, equal in size and hash: it is not fetched twice, nor from its beginning, whoever sends the
-/// rest. What no manifest names goes. One snapshot at a time; what was here at the start of the process is gone.
+/// The folder that receives a group's snapshots, one at a time. A partial download is kept and resumed, from any
+/// sender, if the next manifest lists the same file with the same size and hash. All other files are deleted, including
+/// those left by an earlier process.
 final class IncomingFolder: Sendable {
-    /// The disk has no room for a snapshot.
+    /// The disk has too little free space for a snapshot.
     struct InsufficientSpace: Error, CustomStringConvertible {
         let description: String
     }
 
     private struct State {
-        /// Files of the present manifest of which something may be here, by name.
+        /// The files of the current manifest, by name. They may be partly downloaded.
         var files: [String: SnapshotFile] = [:]
-        /// Those that are here in full and were compared with their hash.
+        /// The files that are complete and match their hash.
         var verified: Set<String> = []
-        /// The state whose rows were compared with their digest.
+        /// The state file whose rows were verified against the digest.
         var checked: SnapshotFile?
     }
 
@@ -32,10 +32,10 @@ final class IncomingFolder: Sendable {
         self.schema = schema
     }
 
-    /// Makes the folder ready for the files of a manifest, and removes all others.
+    /// Prepares the folder for a manifest's files, and deletes all others.
     ///
-    /// - Returns: how many bytes of them are here already.
-    /// - Throws: `InsufficientSpace` if the rest would fill the disk; what `FileManager` throws.
+    /// - Returns: how many of their bytes are already present.
+    /// - Throws: `InsufficientSpace` if the rest would fill the disk, or an error of `FileManager`.
     func prepare(for manifest: SnapshotManifest) throws -> UInt64 {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         let wanted = Dictionary(uniqueKeysWithValues: manifest.files.map { ($0.name, $0) })
@@ -55,7 +55,7 @@ final class IncomingFolder: Sendable {
         }
     }
 
-    /// A file of a draft is here in full, and was summed up on its way.
+    /// Records a draft's file that was downloaded completely and hashed on the way.
     func arrived(_ file: SnapshotFile) {
         state.withLock { state in
             state.files[file.name] = file
@@ -63,7 +63,7 @@ final class IncomingFolder: Sendable {
         }
     }
 
-    /// The draft has become this manifest: the parts that have arrived are parts of its files, as far as anybody knows.
+    /// Switches from a draft to its final manifest. Partial downloads are assumed to belong to its files.
     func adopt(_ manifest: SnapshotManifest) {
         state.withLock { state in
             for file in manifest.files where !state.verified.contains(file.name) { state.files[file.name] = file }
@@ -85,12 +85,12 @@ final class IncomingFolder: Sendable {
         return stat("\(path)/\(name)", &facts) == 0 ? UInt64(max(0, facts.st_size)) : 0
     }
 
-    /// Whether the file is here in full, as the manifest has it.
+    /// Whether the file is complete and verified.
     func has(_ file: SnapshotFile) -> Bool { state.withLock { $0.verified.contains(file.name) } }
 
-    /// Compares a file that has arrived with its hash; one that differs is removed.
+    /// Verifies a downloaded file against its hash, and deletes it on a mismatch.
     ///
-    /// - Parameter received: what was summed up on the way; nil if not all of it has passed by.
+    /// - Parameter received: the size and hash computed during the download; nil if it was resumed.
     /// - Throws: as `SnapshotInstaller.verify`.
     func verify(_ file: SnapshotFile, received: SnapshotFile? = nil) throws {
         do {
@@ -102,9 +102,7 @@ final class IncomingFolder: Sendable {
         }
     }
 
-    /// Compares the rows of the state that has arrived with what the manifest says of them.
-    ///
-    /// - Throws: what the check throws.
+    /// Verifies the rows of the downloaded state against the manifest.
     func checkRows(
         of manifest: SnapshotManifest,
         pacedBy copy: MoveThrottle.Copy? = nil,
@@ -114,7 +112,7 @@ final class IncomingFolder: Sendable {
         do {
             try await offload { try check(file, manifest, { copy?.worked(for: $0) }) }
         } catch {
-            // Whoever offers it again must send it again.
+            // Force a fresh download when it is offered again.
             state.withLock { _ = $0.verified.remove(StateFile.name) }
             _ = unlink(file.path)
             throw error
@@ -126,26 +124,25 @@ final class IncomingFolder: Sendable {
         state.withLock { $0.checked != nil && $0.checked == manifest.files.first }
     }
 
-    /// Removes everything.
     func removeAll() {
         state.withLock { $0 = State() }
         try? FileManager.default.removeItem(atPath: path)
     }
 
-    /// Somebody else has moved the files away.
+    /// Resets the bookkeeping after the files were moved away.
     func forgetAll() { state.withLock { $0 = State() } }
 }
 
-/// A file that is being fetched; what an earlier download has left is gone on with. Used by one download at a time.
+/// A file being downloaded. Resumes an earlier partial download. Used by one download at a time.
 final class IncomingFile: @unchecked Sendable {
     private let path: String
     private let expected: UInt64
     private let descriptor: Int32
-    /// Bytes that have arrived, in order from the beginning.
+    /// The number of bytes received.
     private(set) var size: UInt64 = 0
-    /// Of those bytes, unless some were here before.
+    /// The running hash; nil if the download was resumed.
     private var sum: SnapshotFileHasher?
-    /// What comes before this is durable, or will be in a moment.
+    /// The bytes before this offset are synced, or being synced.
     private var synced: UInt64 = 0
     private static let syncedBytes: UInt64 = 8 << 20
     private let syncing = DispatchQueue(label: "snapshot-sync", qos: .utility)
@@ -173,7 +170,7 @@ final class IncomingFile: @unchecked Sendable {
     }
 
     deinit {
-        // Nothing is syncing any more: that would hold on to this.
+        // No sync is pending, since it would retain `self`.
         if syncError.load(ordering: .relaxed) != 0 { unlink(path) }
         close(descriptor)
     }
@@ -199,16 +196,16 @@ final class IncomingFile: @unchecked Sendable {
         syncing.async { [self] in sync() }
     }
 
-    /// Makes durable what is here while more arrives, so that little is left to be done at the end. The disk tells of
-    /// an error only once, so what is here is worth nothing after that.
+    /// Syncs during the download, so that little is left at the end. The kernel reports an error only once, so an error
+    /// invalidates the whole file.
     private func sync() {
         if fdatasync(descriptor) != 0 { syncError.store(errno, ordering: .relaxed) }
     }
 
-    /// What has arrived, as its bytes say; nil if some were here before.
+    /// The size and hash of the received bytes; nil if the download was resumed.
     func received(_ name: String) -> SnapshotFile? { sum.flatMap { $0.isValid ? $0.file(name) : nil } }
 
-    /// Makes sure that all of it is there.
+    /// Checks that the file is complete and that no sync has failed.
     func finish() throws {
         guard size == expected else {
             throw NodeFailure("Expected \(expected) bytes for '\(path)', but got \(size)")

@@ -2,14 +2,13 @@ import Identifiers
 import RaftCore
 import Synchronization
 
-/// What the leaders of a group have let this node know lately: how far the group is, and that they live. A follower
-/// sees from it how far it is behind.
+/// The latest commit index and contact time of a group's leaders, from which a follower computes its lag.
 final class LeaderContact: Sendable {
     struct Seen: Hashable, Sendable {
-        /// The highest index that any leader said to be committed. Heartbeats only name what this node has anyway;
-        /// entries, snapshots and the answers to reads name all.
+        /// The highest commit index that any leader has reported. Heartbeats cap it at what this node has; entries,
+        /// snapshots and read index responses do not.
         var committed = LogIndex.zero
-        /// When a leader was last heard, by the node's clock; nil before the first.
+        /// The time of the last message from a leader, by the node's clock; nil before the first.
         var heardAt: WallTime?
         fileprivate var term = Term.zero
     }
@@ -18,7 +17,7 @@ final class LeaderContact: Sendable {
 
     var seen: Seen { state.withLock { $0 } }
 
-    /// Looks at a message from another node of the group.
+    /// Updates the state from a peer's message.
     func note(_ message: RaftMessage, at now: WallTime) {
         switch message.body {
         case .appendRequest(let request): heard(request.commit, message.term, now)
@@ -33,7 +32,7 @@ final class LeaderContact: Sendable {
 
     private func heard(_ committed: LogIndex, _ term: Term, _ now: WallTime) {
         state.withLock { seen in
-            // Whoever leads an earlier term leads no more, though what it said to be committed is.
+            // The leader of an earlier term is deposed, but its commit index is still valid.
             if term >= seen.term { seen.heardAt = now }
             seen.term = max(seen.term, term)
             seen.committed = max(seen.committed, committed)
@@ -41,18 +40,18 @@ final class LeaderContact: Sendable {
     }
 }
 
-/// How far a replica is behind its leader, as it knows itself.
+/// A replica's own estimate of how far it is behind its leader.
 struct ReplicaLag: Hashable, Sendable {
-    /// More than this is no ordinary moment.
+    /// A lag of more entries is abnormal.
     static let entryLimit: UInt64 = 1_000
-    /// Heartbeats come ten times a second; so long a silence is no ordinary one, in milliseconds.
+    /// A longer silence, in milliseconds, is abnormal: heartbeats come ten times a second.
     static let silenceLimit: Int64 = 2_000
 
-    /// Committed entries that are not in the state yet, or cannot be read because the disk takes nothing.
+    /// Committed entries that are not applied yet, or are not readable because the disk accepts no writes.
     var entries: UInt64
     var applied: LogIndex
     var committed: LogIndex
-    /// For how long no leader was heard, in milliseconds; nil for a leader, and before the first was.
+    /// Milliseconds since the last message from a leader; nil for a leader, and before the first message.
     var silence: Int64?
     var leader: UInt64?
 
@@ -60,13 +59,13 @@ struct ReplicaLag: Hashable, Sendable {
         applied = snapshot.readableIndex
         committed = snapshot.isLeader ? snapshot.commitIndex : max(snapshot.commitIndex, seen.committed)
         entries = snapshot.isLeader || committed < applied ? 0 : committed.rawValue - applied.rawValue
-        // While a follower sleeps, the leader's node is heard in the leader's place.
+        // While a follower sleeps, the heartbeats of the leader's node stand in for the leader's.
         let watched = snapshot.isAsleep ? now : snapshot.wakingTime ?? WallTime.min
         silence = snapshot.isLeader ? nil : seen.heardAt.map { max(0, now - max($0, watched)) }
         leader = snapshot.leader?.rawValue
     }
 
-    /// That, and why, a read on this node has to wait; nil if it is no longer behind than others for a moment.
+    /// Explains why a read on this node has to wait; nil if the replica does not lag.
     func reason(node: UInt64, group: GroupID) -> String? {
         guard entries > 0 else { return nil }
         let who = leader.map { "node \($0), which leads" } ?? "the leader of that moment"

@@ -1,12 +1,12 @@
 import ReplicaCore
 import Synchronization
 
-/// Tells the replicas of this node whether it may lead, which several parts of it have a say in.
+/// Collects the objections to this node leading, and notifies its replicas when the result changes.
 final class LeadershipGate: Sendable {
     private let right: Mutex<LeaderEligibility>
     private let runners: [GroupRunner]
 
-    /// - Parameter isClockKnown: whether there is nobody to compare the clock with.
+    /// - Parameter isClockKnown: true if there are no peers to compare the clock with.
     init(runners: [GroupRunner], isClockKnown: Bool) {
         self.runners = runners
         right = Mutex(LeaderEligibility(isClockKnown: isClockKnown))
@@ -23,11 +23,11 @@ final class LeadershipGate: Sendable {
         }
     }
 
-    /// Tells a replica that starts later than the node.
+    /// Sends the current result to a replica that starts after the node.
     func remind(_ runner: GroupRunner) { right.withLock { _ = runner.post(.mayLead($0.mayLead)) } }
 
     /// - Parameter offsets: how far each peer's clock is ahead of this node's, in milliseconds.
-    /// - Returns: what has changed.
+    /// - Returns: the verdict, if there is one.
     func compareClocks(_ offsets: [Int64]) -> LeaderEligibility.ClockVerdict? {
         guard let verdict = right.withLock({ $0.compareClocks(offsets) }) else { return nil }
         set(.clock, isRaised: !verdict.agrees)

@@ -5,8 +5,8 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// Takes the right to lead from this node while its wall clock differs from the others': timers and deadlines would be
-/// wrong. Hands groups over that others are meant to lead.
+/// Bars this node from leading while its wall clock differs from its peers', because timers and deadlines would be
+/// wrong. Also transfers groups to their preferred leaders.
 final class LeadershipMonitor: Sendable {
     private let link: ClusterLink
     private let right: LeadershipGate
@@ -37,14 +37,14 @@ final class LeadershipMonitor: Sendable {
             let offsets = links.compactMap(\.clockOffsetMicroseconds).map { $0 / 1_000 }
             if let verdict = right.compareClocks(offsets), verdict.isNews { note(verdict) }
             await spreadLeaders()
-            // At first often: the node may not lead before.
+            // Poll often at first: the node may not lead until its clock is checked.
             try? await Task.sleep(for: .milliseconds(right.isClockKnown ? 500 : 20))
         }
     }
 
     private func spreadLeaders() async {
         let survey = groups.survey
-        // Who should lead changes with every move.
+        // The preferred leaders change with every replica move.
         guard survey.map({ $0.isCurrent && $0.movesUnderWay.isEmpty }) ?? !groups.placement.isInUse else { return }
         let leaders = survey.map { groups.placement.plannedLeaders(of: $0.table) } ?? [:]
         let led = groups.all.compactMap { runner -> LeaderSpread.LedGroup? in

@@ -3,13 +3,13 @@ import Identifiers
 import Logging
 import ReplicaCore
 
-/// The file `members` of a data folder: where the members of the cluster were when this node last heard of a change.
-/// The state says the same, but a node whose state is damaged needs it to find whom to ask for another one.
+/// The file `members` of a data folder: the last known addresses of the cluster's members. The state has them too, but
+/// a node with a damaged state needs this copy to fetch a replacement.
 enum MemberAddresses {
     private static let fileName = "members"
     private static let bytesLimit = 64 << 10
 
-    /// Blocks. Without the file the node still knows those that it was formatted with, so a failure is only told.
+    /// Blocks. A failure is only logged, since the node still has the addresses that it was formatted with.
     static func keep(_ membership: Membership, in folder: String, logger: Logger) {
         guard !membership.addresses.isEmpty, load(in: folder) != membership.addresses else { return }
         do {

@@ -1,7 +1,7 @@
 import Identifiers
 import RaftCore
 
-/// What a node is in a group, the least first.
+/// A node's role in a group, in ascending order.
 enum MemberRole: String, CaseIterable {
     case none, learner, joining, leaving, voter
 
@@ -15,7 +15,7 @@ enum MemberRole: String, CaseIterable {
         return members.allMembers.contains(node) ? .learner : .none
     }
 
-    /// A node is no voter before it is one in every group.
+    /// A node counts as a voter only once it is one in every group.
     static func least(of roles: [MemberRole]) -> MemberRole {
         MemberRole.allCases.first { roles.contains($0) } ?? .none
     }

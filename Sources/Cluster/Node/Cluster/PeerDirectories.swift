@@ -15,9 +15,9 @@ import Synchronization
 final class PeerDirectories: DirectoryRegistry {
     private struct State {
         var known: [NodeID: String]
-        /// Nil before they are known: a node that joins is told by its first snapshot.
+        /// Nil until known: a joining node learns them from its first snapshot.
         var members: Set<NodeID>?
-        /// Whether the file says what is known.
+        /// Whether the file is up to date.
         var isWritten = true
     }
 
@@ -40,7 +40,7 @@ final class PeerDirectories: DirectoryRegistry {
 
     func remember(_ directory: String, of node: NodeID) {
         state.withLock { state in
-            // Whoever is no member, or not yet, has promised nothing that counts.
+            // Only members have votes and acknowledgements that must not be lost.
             guard state.members?.contains(node) ?? true else { return }
             if state.known[node] != directory {
                 state.known[node] = directory
@@ -50,7 +50,7 @@ final class PeerDirectories: DirectoryRegistry {
         }
     }
 
-    /// Forgets those who are members no more.
+    /// Forgets nodes that are no longer members.
     func setMembers(_ members: Set<NodeID>) {
         state.withLock { state in
             state.members = members
@@ -62,7 +62,7 @@ final class PeerDirectories: DirectoryRegistry {
         }
     }
 
-    /// What cannot be written now is tried again with the next connection; the node goes on without.
+    /// A failed write is retried at the next connection, and does not stop the node.
     private func write(_ state: inout State) {
         guard !state.isWritten else { return }
         var writer = JSONWriter()

@@ -8,7 +8,7 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Carries out what other nodes ask this one for.
+/// Handles requests from other nodes.
 struct PeerRequests: Sendable {
     let groups: NodeGroups
     let snapshots: SnapshotExchange
@@ -19,7 +19,7 @@ struct PeerRequests: Sendable {
     let queries: PlacedQueries
     let inspection: NodeInspection
     let catalogue: Catalogue
-    /// Of the features, by kind.
+    /// The features' handlers, by request kind.
     let handlers: [UInt8: PeerHandler]
     let reports: ReportExchange?
     let clock: NodeClock
@@ -32,9 +32,8 @@ struct PeerRequests: Sendable {
         }
     }
 
-    /// Carries out what another node asks for.
     func handle(_ incoming: IncomingRequest) {
-        // Heartbeats wait while the transport's thread decodes. A small command takes less than waking another thread.
+        // Decoding on the transport's thread delays heartbeats, but a small command costs less than waking a thread.
         guard ForwardedRequest.isLargeCommand(incoming.payload) else { return carryOut(incoming) }
         Task { carryOut(incoming) }
     }
@@ -101,7 +100,7 @@ struct PeerRequests: Sendable {
         }
     }
 
-    /// For a node whose state is to be made anew.
+    /// Responds to a node that needs a replacement state.
     private func answer(_ wish: StateRequest, _ group: GroupID, _ peer: NodeID) -> StateResponse {
         guard let known = groups[group]?.view.withLock({ $0 }) else { return .notLeader }
         defer { if known.membership.configuration.allVoters.contains(peer) { snapshots.hurry(group) } }

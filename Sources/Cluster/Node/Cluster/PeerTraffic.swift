@@ -5,7 +5,7 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// Takes what comes from other nodes to whom it is for.
+/// Dispatches messages and events from the transport to the node's parts.
 final class PeerTraffic: TransportHandler {
     private let link: ClusterLink
     private let groups: NodeGroups
@@ -45,7 +45,7 @@ final class PeerTraffic: TransportHandler {
         for message in messages {
             groups[message.group]?.signs.note(message, at: now)
             if case .snapshot = message.body {
-                // Its files come first; then the replica gets the message.
+                // The replica gets the message only after the files are fetched.
                 snapshots.offered(message)
             } else if let runner = groups[message.group] {
                 inputs.append((runner.mailbox, .received(message)))
@@ -84,7 +84,7 @@ final class PeerTraffic: TransportHandler {
 
     func unreachable(_ peer: NodeID) {
         guard requests.reports?.presence.noteLoss(to: peer) ?? true else { return }
-        // Who sleeps has nothing on its way.
+        // A sleeping group has no messages in flight.
         for runner in groups.hosted where !runner.view.withLock({ $0.isAsleep }) { runner.post(.unreachable(peer)) }
     }
 

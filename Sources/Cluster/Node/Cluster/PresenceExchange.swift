@@ -4,13 +4,13 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// Exchanges signs of life with the other nodes, and tells the groups of instances who has fallen silent and who is
-/// back: those that sleep do not notice by themselves. It never waits, and does nothing with one group of instances.
+/// Exchanges node heartbeats with the peers, and notifies the groups of instances when a node falls silent or returns,
+/// which sleeping groups cannot detect. Never blocks, and is inactive with a single group of instances.
 final class PresenceExchange: Sendable {
     private let groups: NodeGroups
     private let link: ClusterLink
     private let clock: NodeClock
-    /// Held while replicas are told, so that they hear everything in its order.
+    /// Locked while replicas are notified, so that notifications stay in order.
     private let presence = Mutex(NodePresence(tick: HostTiming().tick))
 
     init(groups: NodeGroups, link: ClusterLink, clock: NodeClock) {
@@ -19,7 +19,7 @@ final class PresenceExchange: Sendable {
         self.clock = clock
     }
 
-    /// Called about once a tick, by a thread that no disk holds up.
+    /// Called about once a tick, by a thread that never waits for a disk.
     func tick() {
         guard groups.placement.letsGroupsSleep else { return }
         let others = groups.membership.configuration.allMembers.filter { $0 != link.node }
@@ -40,12 +40,12 @@ final class PresenceExchange: Sendable {
 
     func disconnected(_ node: NodeID) { update { $0.disconnected(node) } }
 
-    /// Whether replicas are to be told that messages to a node were lost.
+    /// Whether replicas should be notified that messages to a node were lost.
     func noteLoss(to node: NodeID) -> Bool {
         !groups.placement.letsGroupsSleep || presence.withLock { $0.noteLoss(to: node, now: clock.now) }
     }
 
-    /// Tells a replica that starts later than the node.
+    /// Sends the current state to a replica that starts after the node.
     func remind(_ runner: GroupRunner) {
         presence.withLock { presence in
             for input in presence.reminders { runner.post(input) }
@@ -55,7 +55,7 @@ final class PresenceExchange: Sendable {
     private func update(_ change: (inout NodePresence) -> [ReplicaInput]) {
         guard groups.placement.letsGroupsSleep else { return }
         presence.withLock { presence in
-            // Also those that are still starting; the mailboxes of all others are closed.
+            // Includes replicas that are still starting. The mailboxes of absent ones are closed.
             for input in change(&presence) {
                 GroupMailbox.post(groups.possible.dropFirst().map { (mailbox: $0.mailbox, input: input) })
             }

@@ -4,15 +4,15 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// The site and the election priority of every node that this one has met (`docs/internals/cluster.md`).
+/// The site and election priority of every known node (`docs/internals/cluster.md`).
 ///
-/// Nodes tell each other when they connect. The file `sites` remembers it, a line for each node, so that the site of a
-/// node that is down is still known after a restart. Safety never depends on it.
+/// Nodes exchange them when they connect. The file `sites` stores a line for each node, so that the site of a node that
+/// is down is still known after a restart. Safety never depends on it.
 final class SiteDirectory: Sendable {
     private struct State {
         var labels: [NodeID: NodeLabels] = [:]
         var isSaved = true
-        /// Who has been told since they last connected.
+        /// The peers that were sent this node's labels since they last connected.
         var told: Set<NodeID> = []
     }
 
@@ -21,7 +21,7 @@ final class SiteDirectory: Sendable {
 
     var labels: [NodeID: NodeLabels] { state.withLock { $0.labels } }
 
-    /// Lines that cannot be read are skipped: the nodes will say it again.
+    /// Skips invalid lines: the peers will send their labels again.
     func load(from folder: DataFolder, own: NodeLabels) {
         let bytes = try? DataFolder.readFile("\(folder.path)/\(Self.fileName)", limit: 64 << 10)
         state.withLock { state in
@@ -40,7 +40,7 @@ final class SiteDirectory: Sendable {
 
     func connectionChanged(with node: NodeID) { state.withLock { _ = $0.told.remove(node) } }
 
-    /// Tells newly connected nodes and saves what has changed, until it is cancelled.
+    /// Sends the labels to newly connected peers and saves changes, until cancelled.
     func run(link: ClusterLink, folder: String) async {
         let payload = ForwardedRequest.labels(labels[link.node] ?? .standard).encoded()
         while (try? await Task.sleep(for: .milliseconds(500))) != nil {
@@ -77,7 +77,7 @@ final class SiteDirectory: Sendable {
 }
 
 extension NodeConfiguration {
-    /// - Throws: what is wrong with them, in words for the operator.
+    /// - Throws: a message for the operator if a label is invalid.
     package mutating func setLabels(site: String?, electionPriority: Int?) throws {
         let priority = electionPriority ?? NodeLabels.standard.priority
         guard let valid = NodeLabels(site: site, priority: priority) else {

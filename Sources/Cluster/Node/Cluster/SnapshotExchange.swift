@@ -10,11 +10,11 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Makes snapshots for followers that need them, serves their files, fetches those that are offered to this node, and
-/// brings them into use. The making and fetching happen on threads and tasks of their own. When one is made, and which
-/// one is offered, is decided by a `SnapshotDeparture` for each group.
+/// Makes and serves snapshots for followers, and fetches and installs those offered to this node. Making and fetching
+/// run on their own threads and tasks. Each group's `SnapshotDeparture` decides when to make a snapshot and which one
+/// to offer.
 final class SnapshotExchange: SnapshotInstalling {
-    /// What a snapshot of a group is made from.
+    /// The folders that a group's snapshots are made from.
     struct Source: Sendable {
         var folder: StateFolder
         var generation: UInt64
@@ -33,7 +33,7 @@ final class SnapshotExchange: SnapshotInstalling {
     /// A snapshot whose files are served while they grow (`docs/internals/snapshots.md`).
     private struct Draft {
         let files: Made
-        /// The encoded request that tells a follower of it.
+        /// The encoded request that announces it to a follower.
         let announcement: [UInt8]
         var told: Set<NodeID> = []
     }
@@ -42,10 +42,10 @@ final class SnapshotExchange: SnapshotInstalling {
         var departure = SnapshotDeparture()
         /// By the number of the snapshot.
         var made: [UInt64: Made] = [:]
-        /// The one that is being made, or was last.
+        /// The throttle of the current or latest snapshot.
         var making: MoveThrottle.Copy?
         var draft: Draft?
-        /// What was put in place and is not in use yet: a full disk may keep the log from naming it.
+        /// A generation that is in place but not yet in use: a full disk may keep the log from recording it.
         var prepared: (id: String, snapshot: InstalledSnapshot)?
     }
 
@@ -96,7 +96,7 @@ final class SnapshotExchange: SnapshotInstalling {
         self.pace = pace
     }
 
-    /// Entries after this index of a group are needed by whoever gets a snapshot of it.
+    /// The receivers of the group's snapshot need the entries after this index.
     func heldIndex(_ group: GroupID) -> LogIndex {
         state.withLock { $0[group]?.departure.heldIndex(now: clock.now) ?? .max }
     }
@@ -107,7 +107,7 @@ final class SnapshotExchange: SnapshotInstalling {
         if let runner = groups[group] { receiver.turned(runner) }
     }
 
-    /// The node has no replica of the group any more, and removes its files.
+    /// Drops the bookkeeping of a group whose replica this node has released.
     func forget(_ group: GroupID) {
         receiver.forget(group)
         state.withLock { state in
@@ -142,8 +142,7 @@ final class SnapshotExchange: SnapshotInstalling {
         return nil
     }
 
-    /// Tells the followers that lack an entry, each once, of the snapshot that is being made. One that does not hear of
-    /// it only begins to fetch later.
+    /// Announces the draft, once each, to the followers that lack an entry. A lost announcement only delays the fetch.
     func announce(_ group: GroupID, toThoseWithout index: LogIndex) {
         let peers = groups[group]?.view.withLock { $0.peers } ?? []
         for peer in peers where peer.id != link.node && peer.isRecentlyActive && peer.next <= index {
@@ -155,12 +154,12 @@ final class SnapshotExchange: SnapshotInstalling {
         }
     }
 
-    /// The snapshot that is being made of a group is needed for a repair: it is not throttled any more.
+    /// Stops throttling the group's snapshot in progress, because a repair needs it.
     func hurry(_ group: GroupID) { state.withLock { $0[group]?.making }?.hurry() }
 
-    /// What a log has to know of a snapshot.
+    /// The snapshot's metadata for the log.
     ///
-    /// - Throws: `DecodingFailure` for members that cannot be read.
+    /// - Throws: `DecodingFailure` if the membership cannot be decoded.
     static func metadata(of manifest: SnapshotManifest) throws -> SnapshotMetadata {
         SnapshotMetadata(
             index: manifest.position.appliedIndex,
@@ -169,7 +168,7 @@ final class SnapshotExchange: SnapshotInstalling {
         )
     }
 
-    /// Blocks: for a thread of its own.
+    /// Blocks, so it needs its own thread.
     private func make(_ group: GroupID, _ source: Source, _ number: UInt64, _ copy: MoveThrottle.Copy) {
         let (started, id) = (clock.now, "\(group)-\(String(number, radix: 36))")
         defer {
@@ -223,7 +222,7 @@ final class SnapshotExchange: SnapshotInstalling {
         state.withLock { $0[group]?.draft = Draft(files: draft, announcement: announcement) }
     }
 
-    /// The history follows the state within a moment. Blocks.
+    /// Waits briefly for the history to catch up with the state. Blocks.
     private func waitForHistory(_ group: GroupID, _ number: UInt64) throws {
         let mayWait = state.withLock { $0[group]?.departure.historyLags(number: number, now: clock.now) ?? false }
         guard mayWait else {
@@ -232,9 +231,9 @@ final class SnapshotExchange: SnapshotInstalling {
         Thread.sleep(forTimeInterval: 0.02)
     }
 
-    /// Has a snapshot offered from now on, and removes what is not needed any more.
+    /// Starts offering a snapshot, and deletes an obsolete one.
     ///
-    /// - Returns: whether it is needed itself.
+    /// - Returns: false if the new snapshot is itself obsolete.
     private func keep(_ made: Made, _ group: GroupID, _ source: Source, _ number: UInt64) throws -> Bool {
         let snapshot = Snapshot(
             metadata: try SnapshotExchange.metadata(of: made.manifest),
@@ -247,7 +246,7 @@ final class SnapshotExchange: SnapshotInstalling {
             return action
         }
         guard case .remove(let useless)? = action else { return true }
-        // What cannot be removed now is garbage, which goes at the next start.
+        // Leftovers are deleted at the next start.
         try? source.folder.removeOutgoing(useless)
         return useless != number
     }
@@ -274,13 +273,13 @@ final class SnapshotExchange: SnapshotInstalling {
 
     // MARK: Fetching
 
-    /// The leader has begun to make a snapshot for this node.
+    /// Handles the leader's announcement that it is making a snapshot for this node.
     func announced(_ draft: [UInt8], of group: GroupID, by leader: NodeID) {
         guard let runner = groups[group], let source = files[group] else { return }
         receiver.announced(draft, by: leader, to: runner, in: source.incomingPath)
     }
 
-    /// The leader offers a snapshot: its files are fetched, and only then does the replica get the message.
+    /// Handles the leader's offer of a snapshot. The replica gets the message only after the files are fetched.
     func offered(_ message: RaftMessage) {
         let group = message.group
         guard let runner = groups[group], let source = files[group] else { return }
@@ -305,7 +304,7 @@ final class SnapshotExchange: SnapshotInstalling {
         try place(repair.manifest, from: repair.folder, areRowsChecked: false, group: group)
     }
 
-    /// Makes files that have arrived the group's next generation.
+    /// Installs downloaded files as the group's next generation.
     private func place(
         _ manifest: SnapshotManifest,
         from path: String,
@@ -328,7 +327,7 @@ final class SnapshotExchange: SnapshotInstalling {
         return InstalledSnapshot(generation: generation)
     }
 
-    /// Where a state arrives that takes the place of a damaged one.
+    /// The folder that receives the replacement for a damaged state.
     func repairFolder(of group: GroupID) -> String? {
         files[group].map { "\($0.folder.path)/repair" }
     }
@@ -351,7 +350,7 @@ final class SnapshotExchange: SnapshotInstalling {
         receiver.installed(group: group)
         files.installed(source, group: group)
         try source.folder.removeAll(except: installed.generation)
-        // Only now, so that nothing is offered whose files have just been removed.
+        // Reset last, so that no snapshot is offered whose files were just deleted.
         state.withLock { state in
             state[group]?.departure.replaced()
             state[group]?.made = [:]

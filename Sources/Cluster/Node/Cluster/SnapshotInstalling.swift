@@ -2,7 +2,7 @@ import Identifiers
 import RaftCore
 import StateStore
 
-/// Why a node cannot go on, in words for the operator.
+/// A fatal error of a node, with a message for the operator.
 package struct NodeFailure: Error, CustomStringConvertible {
     package let description: String
 
@@ -14,17 +14,17 @@ struct InstalledSnapshot {
     var generation: UInt64
 }
 
-/// Brings received snapshots into use. All calls come from the group's thread.
+/// Installs received snapshots. All calls come from the group's thread.
 protocol SnapshotInstalling: Sendable {
     /// Puts the files in place as a new generation, durably.
     func prepare(_ snapshot: Snapshot, group: GroupID) throws -> InstalledSnapshot
-    /// As `prepare`, for a state that takes the place of a damaged one.
+    /// Like `prepare`, for the replacement of a damaged state.
     func prepare(_ repair: StateFetch.Result, group: GroupID) throws -> InstalledSnapshot
     /// Opens the generation.
     func open(_ installed: InstalledSnapshot, group: GroupID) throws -> SQLiteState
-    /// The log names the generation now: readers change over, what is older goes.
+    /// Switches readers to the generation and deletes older ones, once the log has recorded it.
     func finish(_ installed: InstalledSnapshot, group: GroupID) throws
-    /// Called now and then between two steps of the group's replica: by then it has looked at what it was given.
+    /// Called periodically between two steps of the replica, when it has processed its earlier inputs.
     func turned(group: GroupID)
     /// When a follower last asked for a part of this group's snapshot, by the node's clock; nil before the first.
     func lastUse(group: GroupID) -> WallTime?

@@ -2,7 +2,7 @@ import Records
 import StateMachine
 import StateStore
 
-/// What Raft's snapshot message carries: under which id the sender serves the files, and which they are.
+/// The payload of Raft's snapshot message: the manifest, and the id under which the sender serves its files.
 struct SnapshotOffer {
     static let version: UInt8 = 1
 

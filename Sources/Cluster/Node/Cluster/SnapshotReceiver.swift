@@ -6,34 +6,34 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Fetches the snapshots that leaders offer to this node, and gives each to its replica once it is here. Which, from
-/// whom and when is decided by a `SnapshotArrival` for each group.
+/// Fetches the snapshots that leaders offer to this node, and passes each to its replica once it is complete. Each
+/// group's `SnapshotArrival` decides what to fetch, from whom and when.
 ///
-/// The files of a snapshot that is announced are fetched while they are made (`docs/internals/snapshots.md`). That only
-/// saves time: nothing is used that the offer does not name with its hash.
+/// The files of an announced snapshot are prefetched while they are made (`docs/internals/snapshots.md`). That only
+/// saves time: a file is used only if the offer lists it with its hash.
 final class SnapshotReceiver: Sendable {
-    /// Downloads a file from an offset on.
+    /// Downloads a file, starting at an offset.
     typealias Download =
         @Sendable (
             _ file: String, _ snapshot: String, _ node: NodeID, _ offset: UInt64,
             _ onPiece: @escaping @Sendable ([UInt8]) throws -> Void
         ) async throws -> Void
 
-    /// Compares the rows of a state with what a snapshot says of them.
+    /// Verifies the rows of a state against a manifest.
     typealias Check = @Sendable (StateFile, SnapshotManifest, SnapshotMaker.Rest) throws -> Void
 
     private struct Group {
         var arrival = SnapshotArrival()
         /// Where the files arrive.
         let folder: IncomingFolder
-        /// What is being fetched, or is here.
+        /// The snapshot that is being fetched, or is complete.
         var offer: SnapshotOffer?
-        /// Of the last fetch.
+        /// The throttle of the latest fetch.
         var copy: MoveThrottle.Copy?
-        /// What works in the folder until there is an offer, and on which snapshot.
+        /// The task that uses the folder until there is an offer, and its snapshot id.
         var prefetch: (id: String?, task: Task<Void, Never>)?
 
-        /// Ends the last prefetch, removes its files, and then does something else.
+        /// Cancels the previous prefetch, deletes its files, and then runs `work`.
         mutating func replacePrefetch(id: String?, by work: @escaping @Sendable () async -> Void) {
             let (last, folder) = (prefetch?.task, folder)
             last?.cancel()
@@ -47,9 +47,9 @@ final class SnapshotReceiver: Sendable {
     }
 
     private static let attempts = 5
-    /// While one is verified, others go on.
+    /// Other downloads continue while one file is verified.
     private static let filesAtOnce = 3
-    /// How long a file gets to grow once all that was there has arrived.
+    /// The pause before polling a growing file again.
     private static let growthPause = Duration.milliseconds(20)
 
     private let groups = Mutex<[GroupID: Group]>([:])
@@ -59,7 +59,7 @@ final class SnapshotReceiver: Sendable {
     private let pace: MoveThrottle?
     private let download: Download
     private let check: Check
-    /// Tells a leader that it need not wait for what it has offered.
+    /// Notifies a leader that its offer is declined.
     private let decline: @Sendable (_ group: GroupID, _ leader: NodeID) async -> Void
 
     init(
@@ -80,12 +80,12 @@ final class SnapshotReceiver: Sendable {
         self.decline = decline
     }
 
-    // MARK: What happens
+    // MARK: Inputs
 
-    /// A leader has begun to make a snapshot.
+    /// Handles a leader's announcement that it is making a snapshot.
     ///
     /// - Parameters:
-    ///   - draft: an encoded `SnapshotOffer` of what `PinnedSnapshot.draft` says.
+    ///   - draft: `PinnedSnapshot.draft` as an encoded `SnapshotOffer`.
     ///   - folder: where the group's files arrive.
     func announced(_ draft: [UInt8], by leader: NodeID, to runner: GroupRunner, in folder: String) {
         guard let draft = read(draft) else { return }
@@ -94,7 +94,7 @@ final class SnapshotReceiver: Sendable {
             var found = groups[group] ?? Group(folder: IncomingFolder(path: folder, schema: schema))
             guard found.arrival.announced(draft.manifest.position.appliedIndex, committed: committed) else { return }
             found.replacePrefetch(id: draft.id) { [self, folder = found.folder] in
-                // The fetch that follows the offer meets the same trouble, and reports it.
+                // The fetch that follows the offer will hit the same error, and report it.
                 try? await prefetch(draft, from: leader, into: folder, group)
             }
             groups[group] = found
@@ -134,7 +134,7 @@ final class SnapshotReceiver: Sendable {
         decide(for: runner) { $0.turned(committed: committed) }
     }
 
-    /// Where the files of a snapshot are that the replica takes; nil if they are not here.
+    /// The folder of a snapshot that the replica is about to install; nil if it was not fetched.
     func take(_ id: String, group: GroupID) -> IncomingFolder? {
         groups.withLock { groups in
             guard let found = groups[group], found.offer?.id == id, groups[group]?.arrival.take() ?? false else {
@@ -144,7 +144,7 @@ final class SnapshotReceiver: Sendable {
         }
     }
 
-    /// The snapshot is in use.
+    /// Called once the snapshot is in use.
     func installed(group: GroupID) {
         let (action, folder) = groups.withLock { ($0[group]?.arrival.installed(), $0[group]?.folder) }
         folder?.forgetAll()
@@ -153,7 +153,7 @@ final class SnapshotReceiver: Sendable {
 
     func forget(_ group: GroupID) { groups.withLock { $0.removeValue(forKey: group) }?.prefetch?.task.cancel() }
 
-    // MARK: What follows
+    // MARK: Actions
 
     private func decide(for runner: GroupRunner, _ body: (inout SnapshotArrival) -> SnapshotArrival.Action?) {
         let action = groups.withLock { groups -> SnapshotArrival.Action? in
@@ -210,7 +210,7 @@ final class SnapshotReceiver: Sendable {
         }
     }
 
-    /// Lets the prefetch of an offered snapshot come to its end, and breaks off that of another.
+    /// Waits for the prefetch of the offered snapshot, or cancels that of another.
     private func takeOverPrefetch(for offer: SnapshotOffer, in folder: IncomingFolder, _ group: GroupID) async {
         guard let prefetch = groups.withLock({ $0[group]?.prefetch }) else { return }
         if prefetch.id != offer.id { prefetch.task.cancel() }
@@ -221,7 +221,7 @@ final class SnapshotReceiver: Sendable {
 
     // MARK: Fetching
 
-    /// Works on some files at a time, until all are done or one has failed.
+    /// Processes a few files at a time, until all are done or one fails.
     private static func forEach(
         _ files: [SnapshotFile],
         _ work: @escaping @Sendable (SnapshotFile) async throws -> Void
@@ -256,13 +256,13 @@ final class SnapshotReceiver: Sendable {
                 "a snapshot could not be fetched; the leader will offer another",
                 metadata: ["group": "\(group)", "node": "\(source)", "error": "\(error)"]
             )
-            // The leader offers again as soon as it is told, and space does not come back that fast.
+            // The leader repeats its offer as soon as it is declined, and disk space does not come back that fast.
             if error is IncomingFolder.InsufficientSpace { try? await Task.sleep(for: .seconds(2)) }
             decide(for: runner) { $0.failed() }
         }
     }
 
-    /// - Returns: how many bytes were here already.
+    /// - Returns: how many bytes were already present.
     private func fetch(
         _ offer: SnapshotOffer,
         from source: NodeID,
@@ -291,17 +291,17 @@ final class SnapshotReceiver: Sendable {
         do {
             try folder.verify(file, received: received)
         } catch {
-            // What was kept may be wrong, so the file is fetched once more, from its beginning.
+            // The resumed part may be wrong, so fetch the whole file once more.
             guard wasKept else { throw error }
             let (_, received) = try await fetch(file, of: offer.id, from: source, folder, group)
             try folder.verify(file, received: received)
         }
-        // Its rows are read while the history is still on its way.
+        // Verify the state's rows while the history is still downloading.
         guard file.name == StateFile.name else { return }
         try await folder.checkRows(of: offer.manifest, pacedBy: groups.withLock { $0[group]?.copy }, by: check)
     }
 
-    /// - Returns: whether a part of it was here already, and what has arrived if all of it did just now.
+    /// - Returns: whether the download was resumed, and otherwise the size and hash of the received bytes.
     private func fetch(
         _ file: SnapshotFile,
         of snapshot: String,
@@ -318,7 +318,7 @@ final class SnapshotReceiver: Sendable {
                 try await download(file.name, snapshot, source, target.size, target.taking(pacedBy: copy))
                 break
             } catch {
-                // What has arrived is kept: the next attempt goes on from there.
+                // The next attempt resumes from the bytes received so far.
                 let isOther = groups.withLock { $0[group]?.arrival.isSuperseded ?? true }
                 if attempt == SnapshotReceiver.attempts || isOther { throw error }
                 try await Task.sleep(for: .milliseconds(200 * attempt))
@@ -330,7 +330,7 @@ final class SnapshotReceiver: Sendable {
 }
 
 extension IncomingFile {
-    /// What a download hands its pieces to.
+    /// A download callback that appends each piece.
     fileprivate func taking(pacedBy copy: MoveThrottle.Copy?) -> @Sendable ([UInt8]) throws -> Void {
         { [self] piece in
             try append(piece)

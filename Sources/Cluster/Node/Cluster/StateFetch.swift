@@ -5,15 +5,14 @@ import ReplicaCore
 import StateMachine
 import StateStore
 
-/// Does what a `StateReplacement` says: asks other members for their state of a group, fetches one into a folder, and
-/// compares it with what that member says it is.
+/// Drives a `StateReplacement`: asks other members for their state of a group, downloads one into a folder, and
+/// verifies it against its manifest.
 struct StateFetch {
-    /// What has arrived.
+    /// A downloaded state.
     struct Result: Sendable {
         var manifest: SnapshotManifest
-        /// Who sent it.
+        /// The node that sent it.
         var source: NodeID
-        /// Where its files are.
         var folder: String
     }
 
@@ -24,13 +23,12 @@ struct StateFetch {
     /// Where the files arrive.
     let incoming: IncomingFolder
     let clock: NodeClock
-    /// Nil for a repair, which goes at full speed. With it the rows are checked here, too.
+    /// Nil for a repair, which runs at full speed. If set, the rows are also verified here.
     var pace: MoveThrottle?
 
-    /// Goes on from an action until a state is here.
+    /// Performs actions, starting with `first`, until a state is downloaded.
     ///
-    /// - Throws: why there is none, in words for the operator: `NodeFailure`, what the transport throws, and for files
-    ///   that are not what was offered.
+    /// - Throws: `NodeFailure`, a transport error, or an error for files that do not match the offer.
     func run(_ first: StateReplacement.Action, of replacement: inout StateReplacement) async throws -> Result {
         var action = first
         var obstacle = "no other node could be reached"
@@ -54,8 +52,8 @@ struct StateFetch {
         }
     }
 
-    /// - Parameter obstacle: why there is no state yet, as far as the answers tell.
-    /// - Returns: nil when no answer has come.
+    /// - Parameter obstacle: updated with the reason why there is no state yet.
+    /// - Returns: nil if the peer did not respond.
     private func ask(
         _ peer: NodeID,
         for wish: StateRequest,
@@ -110,8 +108,8 @@ struct StateFetch {
         return Result(manifest: offer.manifest, source: peer, folder: incoming.path)
     }
 
-    /// Asks for the end of a file again and again, until it is canceled. The sender keeps its log only for a snapshot
-    /// that is asked for, and one file, or the check of its rows, may take longer than it waits.
+    /// Keeps the snapshot alive by requesting the end of a file periodically, until cancelled. The sender retains its
+    /// log only while the snapshot is requested, and one file or the row check may outlast that time-out.
     private func remind(_ peer: NodeID, of offer: SnapshotOffer) async throws {
         guard let file = offer.manifest.files.first else { return }
         while true {

@@ -7,8 +7,8 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Fetches another member's state for groups whose own is wrong, and hands it to their threads. Whom it asks, and when
-/// it tries again, is decided by a `StateReplacement` for each damage.
+/// Fetches another member's state for each damaged group, and passes it to the group's thread. A `StateReplacement`
+/// decides whom to ask and when to retry.
 final class StateRepairer: Sendable {
     private static let timing = StateReplacement.Timing(longestRest: 30_000)
 
@@ -18,7 +18,7 @@ final class StateRepairer: Sendable {
     private let clock: NodeClock
     private let logger: Logger
     private let tasks = Mutex<[GroupID: Task<Void, Never>]>([:])
-    /// How many repairs were begun for a group's latest damage: each state that could not be installed adds one.
+    /// The number of repairs started for a group's latest damage. Each failed installation adds one.
     private let attempts = Mutex<[GroupID: (damage: UInt64, count: Int)]>([:])
 
     init(node: NodeID, link: ClusterLink, snapshots: SnapshotExchange, clock: NodeClock, logger: Logger) {
@@ -29,7 +29,7 @@ final class StateRepairer: Sendable {
         self.logger = logger
     }
 
-    /// Begins to look for a state for a group.
+    /// Starts fetching a replacement state for a group.
     func begin(_ repair: StateRepair, for runner: GroupRunner) {
         let damage = runner.view.withLock { $0.damages }
         let earlier = attempts.withLock { attempts in

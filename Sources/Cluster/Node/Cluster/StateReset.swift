@@ -10,17 +10,16 @@ import ReplicaCore
 import StateMachine
 import StateStore
 
-/// Puts the leader's state in the place of a node's own, which is damaged or differs: while the node does not run, and
-/// without touching what it has promised. Its log takes the new state as it takes any snapshot, with the term and the
-/// vote staying; so nothing is undone that the others rely on.
+/// Replaces a stopped node's damaged or diverged state with the leader's. The log installs the new state like any
+/// snapshot and keeps its term and vote, so nothing that other members rely on is lost.
 package struct StateReset {
-    /// What a group's new state is.
+    /// Describes a group's new state.
     package struct Result: Hashable, Sendable {
         package var group: GroupID
-        /// The last entry that is in it.
+        /// The last applied entry.
         package var index: LogIndex
         package var byteCount: UInt64
-        /// Who sent it.
+        /// The node that sent it.
         package var leader: UInt64
     }
 
@@ -45,13 +44,13 @@ package struct StateReset {
     private let transport: ClusterTransport
     private let peers: [NodeID]
     private let clock: NodeClock
-    /// For being offered a state, not for the transfer.
+    /// The deadline for getting an offer. It does not limit the download.
     private let deadline: WallTime
 
     /// - Parameters:
-    ///   - members: where the other nodes are; nil for those that the folder knows of.
-    ///   - timeout: for finding the leader and for its making the snapshots; not for the transfer itself.
-    /// - Throws: what is wrong, in words for the operator; then nothing was changed, or what was changed is whole.
+    ///   - members: the other nodes' addresses; nil to use those in the folder.
+    ///   - timeout: for finding the leader and for making the snapshots, not for the download.
+    /// - Throws: a message for the operator. The folder is then unchanged, or the change is complete.
     package static func run(
         dataFolder: String,
         with installation: Installation,
@@ -126,7 +125,7 @@ package struct StateReset {
                 )
             )
         }
-        // One write for all groups: until it is durable, the log has lost nothing that it had.
+        // One atomic write for all groups: the log loses nothing until it is durable.
         try log.append(writes)
         return results
     }
@@ -170,7 +169,7 @@ package struct StateReset {
             for: NodeID(settings.nodeID),
             timing: StateReplacement.Timing(patience: deadline - clock.now)
         )
-        // After a failure the operator decides whether to begin anew.
+        // No retries: after a failure the operator decides whether to try again.
         let first = replacement.begin(members: peers, now: clock.now)
         let fetched = try await fetch.run(first, of: &replacement)
         return Plan(status: status, folder: states, manifest: fetched.manifest, leader: fetched.source)
@@ -178,9 +177,9 @@ package struct StateReset {
 
     // MARK: Installing
 
-    /// Puts what has arrived in place, for a replica that does not run.
+    /// Installs the downloaded files for a replica that is not running.
     ///
-    /// - Returns: the write that makes it the current state.
+    /// - Returns: the log write that makes them the current state.
     static func install(
         _ manifest: SnapshotManifest,
         in folder: StateFolder,
@@ -206,7 +205,7 @@ package struct StateReset {
     }
 }
 
-/// A node that does not run takes no part in anything.
+/// Ignores or refuses everything, since the node is not running.
 private final class SilentHandler: TransportHandler {
     func received(_ messages: [RaftMessage]) {}
     func handle(_ request: IncomingRequest) { request.refuse() }
@@ -217,7 +216,7 @@ private final class SilentHandler: TransportHandler {
     func serve(_ request: BulkRequest) -> BulkAnswer { .refused("this node does not run") }
 }
 
-/// On its way to the node that has asked. What is here is a `SnapshotOffer`.
+/// The wire format. The payload of `here` is a `SnapshotOffer`.
 extension StateResponse {
     func encoded() -> [UInt8] {
         var writer = ByteWriter(reserving: 64)

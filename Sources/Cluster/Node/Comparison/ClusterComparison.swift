@@ -9,7 +9,7 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// The comparison of states that an operator asked this node for last, and what came of it.
+/// Runs the latest state comparison that an operator requested on this node, and keeps its result.
 final class ClusterComparison: Sendable {
     private struct State {
         var view: ComparisonView?
@@ -17,15 +17,15 @@ final class ClusterComparison: Sendable {
     }
 
     private static let pause = Duration.milliseconds(100)
-    /// A member that does not answer a question for so long is left out.
+    /// A member that does not respond within this time is left out.
     private static let patience = Duration.seconds(10)
 
     private let state = Mutex(State())
     private let node: NodeID
     private let groups: NodeGroups
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     private let link: ClusterLink?
-    /// What is asked of this node itself.
+    /// Answers the queries addressed to this node.
     private let own: ComparisonAnswers
 
     init(node: NodeID, groups: NodeGroups, link: ClusterLink?, own: ComparisonAnswers) {
@@ -37,7 +37,7 @@ final class ClusterComparison: Sendable {
 
     var view: ComparisonView? { state.withLock { $0.view } }
 
-    /// Begins one, unless one is going on.
+    /// Starts a comparison, unless one is running.
     func begin(_ wish: ComparisonWish) -> RequestOutcome {
         guard link != nil else {
             return .impossible(reason: "this server runs alone: there is no other state to compare its own with")
@@ -89,7 +89,7 @@ final class ClusterComparison: Sendable {
         var limits = StateComparison.Limits()
         limits.shownRows = wish.rows
         let named = wish.nodes.filter { !groups.placement.isInUse || members.allMembers.contains(NodeID($0)) }
-        // Where the nodes that were named do not share the group, its voters are compared.
+        // If the named nodes do not share the group, compare its voters instead.
         let nodes = named.isEmpty || named.count < min(2, wish.nodes.count) ? voters : named
         var comparison = StateComparison(nodes: nodes, voters: voters.count, limits: limits)
         let session = UInt64.random(in: 1 ... .max)
@@ -114,7 +114,7 @@ final class ClusterComparison: Sendable {
         preconditionFailure("the rounds have no end")
     }
 
-    /// Asks members at the same time.
+    /// Queries the members concurrently.
     private func ask(
         _ requests: [StateComparison.Request],
         _ group: GroupID,
@@ -144,7 +144,7 @@ final class ClusterComparison: Sendable {
     }
 }
 
-/// What a member says about its state, on its way to the node that compares.
+/// Encodes a member's response for the node that runs the comparison.
 enum ForwardedComparison {
     static func encode(_ answer: ComparisonAnswer) -> [UInt8] {
         var writer = ByteWriter(reserving: 256)

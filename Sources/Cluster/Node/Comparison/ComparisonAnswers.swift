@@ -4,14 +4,13 @@ import NIOPosix
 import ReplicaCore
 import Synchronization
 
-/// Answers what is asked of this node's own states while they are compared with others'.
+/// Answers comparison queries about this node's states.
 struct ComparisonAnswers: Sendable {
     let groups: NodeGroups
     /// Reading blocks, so it has threads of its own.
     let threads: NIOThreadPool
     let clock: NodeClock
 
-    /// Answers a question about this node's own state.
     func answer(_ question: ComparisonQuestion, _ group: GroupID, _ session: UInt64) async -> ComparisonAnswer {
         guard let runner = groups[group], runner.isHosted else { return .failed("it has no group \(group)") }
         let view = runner.view.withLock { $0 }

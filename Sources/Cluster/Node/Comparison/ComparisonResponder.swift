@@ -3,18 +3,18 @@ import Identifiers
 import StateStore
 import Synchronization
 
-/// Answers what is asked about the state of one group while members' states are compared. One comparison at a time:
-/// it holds a read transaction, and with it the write-ahead file, until it is over, or nobody has asked for a while.
+/// Answers comparison queries about one group's state. Serves one comparison at a time, and holds a read transaction,
+/// which pins the write-ahead file, until it ends or times out.
 final class ComparisonResponder: Sendable {
-    /// After so long without a question the comparison is over; and after so long in any case.
+    /// A comparison ends after this long without a query, or after `longestMilliseconds` in any case.
     private static let idleMilliseconds: Int64 = 10_000
     private static let longestMilliseconds: Int64 = 600_000
-    /// How long one question is worked on before it is said how far that is.
+    /// How long to work on one query before responding with progress.
     private static let turn = Duration.milliseconds(250)
 
     private enum Stage {
         case idle
-        /// The state is to be seen at the next check entry.
+        /// Waiting to capture the state at the next check entry.
         case wanted
         case shown(ComparedState)
         case failed(String)
@@ -34,10 +34,10 @@ final class ComparisonResponder: Sendable {
 
     private let state = Mutex(State())
 
-    /// Begins a comparison. The state shows itself by `show`.
+    /// Starts a comparison. `show` supplies the state.
     ///
-    /// - Parameter now: by a clock that does not jump while the node runs.
-    /// - Returns: `taken`, or why not.
+    /// - Parameter now: from a monotonic clock.
+    /// - Returns: `taken`, or the reason for refusing.
     func begin(_ session: UInt64, now: WallTime) -> ComparisonAnswer {
         state.withLock { state in
             guard state.session == session || state.session == 0 else {
@@ -51,7 +51,7 @@ final class ComparisonResponder: Sendable {
         }
     }
 
-    /// Takes the state as it is committed now. Called by the group's thread, right after a check entry.
+    /// Captures the committed state. Called by the group's thread, right after a check entry.
     func show(_ file: StateFile?) {
         state.withLock { state in
             guard case .wanted = state.stage, let file else { return }
@@ -63,8 +63,7 @@ final class ComparisonResponder: Sendable {
         }
     }
 
-    /// Answers a question, or says how far it is. Takes up to a quarter of a second: not for threads that others wait
-    /// for.
+    /// Answers a query or reports its progress. Blocks for up to 250 ms, so avoid latency-sensitive threads.
     func answer(_ question: ComparisonQuestion, _ session: UInt64, now: WallTime) -> ComparisonAnswer {
         state.withLock { state in
             guard state.session == session else { return .failed("it has given this comparison up; begin anew") }
@@ -86,7 +85,7 @@ final class ComparisonResponder: Sendable {
         }
     }
 
-    /// Ends a comparison that nobody goes on with. Waits for nobody: called by the thread that keeps deadlines.
+    /// Ends an abandoned comparison. Never blocks, because the deadline thread calls it.
     func expire(now: WallTime) {
         _ = state.withLockIfAvailable { state in
             guard state.session != 0 else { return }

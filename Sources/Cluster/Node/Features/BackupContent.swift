@@ -4,7 +4,7 @@ package import StateStore
 
 /// Files that a feature keeps outside the replicated state, and that the state refers to.
 package protocol BackupContent: Sendable {
-    /// Of the folder with the files, both in a data folder and in a backup.
+    /// The name of the folder with the files, both in a data folder and in a backup.
     var folderName: String { get }
 
     /// - Parameter services: those that the running node's features have registered.
@@ -12,7 +12,7 @@ package protocol BackupContent: Sendable {
 
     /// Copies the files that restored states refer to into their new data folder. Blocks.
     ///
-    /// - Returns: names of what is missing or damaged.
+    /// - Returns: the names of the items that are missing or damaged.
     func restore(
         for states: [GroupID: SQLiteState],
         from source: RestoreSource,
@@ -35,13 +35,13 @@ package protocol BackupCopier: Sendable {
 
     /// While files are held, none is deleted.
     func hold(_ isHeld: Bool)
-    /// Notes the files that the committed state refers to and that are not copied yet.
+    /// Lists the files that the committed state refers to and that are not copied yet.
     mutating func list() async throws
     /// Copies the files that were listed last.
     mutating func copy() async throws
 }
 
-/// The copiers of all features, as one.
+/// Combines the copiers of all features.
 struct ContentBackup: BackupCopier {
     private var copiers: [any BackupCopier]
 

@@ -13,7 +13,7 @@ package protocol GroupCoordinator: Sendable {
     func changeLayout(_ layout: ClusterLayoutRecord) -> Command
     func moveSlots(_ move: SlotMove) -> Command
     func retireGroup(_ group: GroupID) -> Command
-    /// Has group 0 stop waiting for a group without a leader.
+    /// Makes group 0 stop waiting for a group without a leader.
     func passOver(_ group: GroupID, through sequence: Int64) -> InternalCommand
     /// The links to groups that have not acknowledged everything, each with its oldest open sequence.
     func openLinks(in state: any GroupState) throws -> [(link: GroupLinkRecord, oldest: Int64)]
@@ -34,9 +34,9 @@ package protocol GroupCoordinator: Sendable {
 
     // MARK: Restores
 
-    /// Notes how far a group's state is with its transfers.
+    /// Records a group's transfer sequence numbers in the cut.
     func noteLinks(of group: GroupID, state: any GroupState, at index: LogIndex, in cut: inout ConsistentCut) throws
-    /// Notes the transfer that an event is about, if any.
+    /// Records the event's transfer in the cut, if it has one.
     func noteTransfer(_ event: Event, of group: GroupID, at index: LogIndex, in cut: inout ConsistentCut)
     /// Gives every slot one group again after a recovery has lost transfers. Each state is in a transaction.
     func repairSlots(in states: [GroupID: any GroupState]) throws

@@ -2,7 +2,7 @@ import Identifiers
 package import StateMachine
 package import StateStore
 
-/// The features of a server, and what follows from them.
+/// A server's features, and the schema derived from them.
 package struct Installation: Sendable {
     package let schema: Schema
     let features: [any NodeFeature]

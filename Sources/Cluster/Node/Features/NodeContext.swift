@@ -37,7 +37,7 @@ package struct NodeContext: Sendable {
 
     // MARK: Health
 
-    /// What is damaged in this node's files; nil if nothing is.
+    /// Describes the damage in this node's files; nil if there is none.
     package var fileDamage: String? { base.damages.trouble ?? vitals.damage }
     /// Why timers do not run; nil if they do.
     package var timeTrouble: String? { timeWatch.trouble }
@@ -47,9 +47,9 @@ package struct NodeContext: Sendable {
 
     // MARK: Other nodes
 
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     package var link: ClusterLink? { base.link }
-    /// Of the nodes that have one.
+    /// The site of each node that has one.
     package var sites: [NodeID: String] { link?.sites.labels.compactMapValues(\.site) ?? [:] }
 
     /// The other nodes that are up and have a group, its leader first.

@@ -16,7 +16,7 @@ package protocol NodeFeature: Sendable {
 
     /// Called before the node's groups run. The service must not start threads or tasks yet.
     ///
-    /// - Throws: why the node cannot start, in words for the operator.
+    /// - Throws: a message for the operator if the node cannot start.
     func nodeService(on node: NodeContext) throws -> (any NodeService)?
 }
 

@@ -5,7 +5,7 @@ package import StateMachine
 
 /// The part of a feature that runs on every node, beside the replicated state. Each part is optional.
 package protocol NodeService: Sendable {
-    /// Offers what routes and backups look up by type.
+    /// Registers the objects that routes and backups look up by type.
     func register(in services: inout Services)
 
     /// Called once the groups run, also on a survivor that is opened for a recovery.
@@ -17,7 +17,7 @@ package protocol NodeService: Sendable {
     /// Called before the groups stop. Must not block.
     func stop()
 
-    /// Answers to the requests of this service on other nodes.
+    /// Handlers for this service's requests from other nodes.
     var peerHandlers: [PeerHandler] { get }
     /// Answers another node's download of a file; nil if the file is not this service's. May block.
     func serve(_ request: BulkRequest) -> BulkAnswer?

@@ -6,7 +6,7 @@ package import Records
 package protocol PeerRequest: Sendable {
     /// Never reused, because nodes of different releases talk to each other. `ForwardedRequest` has the node's own.
     static var kind: UInt8 { get }
-    /// The group that it is about. Default: group 0.
+    /// The group that it concerns. Defaults to group 0.
     var group: GroupID { get }
 
     func write(to writer: inout ByteWriter)

@@ -12,7 +12,7 @@ import Synchronization
 struct GroupQueries: Sendable {
     let runner: GroupRunner
     let node: NodeID
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     let link: ClusterLink?
     let readers: ReaderPool
     /// Queries block, so they run on threads of their own.
@@ -45,7 +45,7 @@ struct GroupQueries: Sendable {
         try await query(consistency) { try $0.usage(of: tenantID, withFiles: withFiles) }
     }
 
-    /// How long a query waits to be sure that it shows everything.
+    /// How long a query waits for its read barrier.
     private static let readPatience = Duration.seconds(5)
     private static let attemptsInMemory = 4
 
@@ -53,16 +53,16 @@ struct GroupQueries: Sendable {
         do { return try UnsavedSelection(request) } catch let error as SearchError { throw error.asQueryError }
     }
 
-    /// Lays what is in memory over what is saved: nobody waits for a save, and no instance is saved for it.
+    /// Overlays the unsaved rows on the saved state, so that the query neither waits for a save nor forces one.
     ///
-    /// - Returns: nil where that does not do.
+    /// - Returns: nil if the query has to wait for a save instead.
     private func queryCurrent<Value: Sendable>(
         _ wanted: () -> UnsavedRowsQueue.Wanted,
         _ body: @escaping @Sendable (ReaderPool, UnsavedRows) throws -> Value?
     ) async throws -> Value? {
         try checkServes()
         try await passReadBarrier(.current)
-        // A save that ends in between makes the rows useless. Asking for another save would do that to other queries.
+        // A save in between invalidates the rows. Forcing another save would invalidate those of other queries.
         for _ in 0..<Self.attemptsInMemory {
             guard let rows = await runner.glances.ask(wanted()) else { return nil }
             if let value = try await read({ try body($0, rows) }) { return value }
@@ -75,7 +75,7 @@ struct GroupQueries: Sendable {
         _ body: @escaping @Sendable (ReaderPool) throws -> Value
     ) async throws -> Value {
         try checkServes()
-        // A node that is alone waits, too: its database shows what was answered only after the next save.
+        // A single server waits too: its database shows acknowledged changes only after the next save.
         if consistency == .linearizable {
             try await passReadBarrier(.saved)
         } else {
@@ -107,7 +107,7 @@ struct GroupQueries: Sendable {
         }
     }
 
-    /// What a query met on disk.
+    /// Converts a storage error, and reports it if it is damage.
     private func failedQuery(_ error: any Error) -> QueryError {
         guard damages.note(error, group: runner.group) else { return QueryError(.failed, "\(error)") }
         let remedy =
@@ -117,7 +117,7 @@ struct GroupQueries: Sendable {
         return QueryError(code, "what this query needs is damaged on this node's disk: \(error). \(remedy)")
     }
 
-    /// Instances are read from their group's state alone, definitions included, which that group receives.
+    /// One barrier is enough: the group's state also holds its own copy of the definitions.
     private func passReadBarrier(_ source: ReadSource) async throws {
         guard await runner.requests.passReadBarrier(source, timeout: Self.readPatience) else {
             throw QueryError(
@@ -127,7 +127,7 @@ struct GroupQueries: Sendable {
         }
     }
 
-    /// Why a read could not be confirmed in time: with a quorum and a leader, this node is too far behind.
+    /// Explains why a read was not confirmed in time. With a quorum and a leader, this node is too far behind.
     private func unconfirmedReason() -> String {
         let (leader, members) = runner.view.withLock { ($0.leader, $0.membership.configuration) }
         let reach = link?.reach ?? MemberReach(node: node)

@@ -5,8 +5,7 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Where those ask and wait who want what any of several groups may hand out. `WaitingWorkers` decides; this knows who
-/// they are, and does what it says.
+/// Holds workers' long polls that any of several groups may serve. Drives `WaitingWorkers`, which decides.
 final class LongPollDispatcher: Sendable {
     private typealias Worker = WaitingWorkers.Worker
 
@@ -24,9 +23,9 @@ final class LongPollDispatcher: Sendable {
         var isTickPlanned = false
     }
 
-    /// So long a group may keep a worker from the others.
+    /// The longest that one group may keep a worker from asking the others.
     private static let patience = Duration.seconds(2)
-    /// Who waits less might be gone before the hints come, and so asks every group first.
+    /// A shorter poll might end before the hints arrive, so it asks every group first.
     private static let shortWait = Duration.seconds(1)
     private static let tickInterval = Duration.milliseconds(50)
     private static let noLeader = RequestOutcome.refused(reason: "no group of instances has a leader at this moment")
@@ -45,8 +44,8 @@ final class LongPollDispatcher: Sendable {
 
     // MARK: Asking every group
 
-    /// Takes what the first group has that has something. No group is left out, whatever is known of it: its hint may
-    /// be on its way. When none has anything, the caller may wait.
+    /// Returns the first non-empty result. Asks every group, whatever is known about it, since its hint may be in
+    /// flight. If all are empty, the caller may wait.
     func askInTurn(_ order: [GroupID], _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
         var outcomes: [RequestOutcome] = []
         for group in order {
@@ -54,13 +53,13 @@ final class LongPollDispatcher: Sendable {
             if outcome.result.map({ $0 != command.content.emptyAnswer }) == true { return outcome }
             outcomes.append(outcome)
         }
-        // That there is nothing, if any group could say so; else why there is no answer.
+        // Respond with an empty result if any group gave one, and otherwise with an error.
         guard let empty = outcomes.first(where: { $0.result != nil }) else {
             return outcomes.first { $0.rejectionCode != nil } ?? outcomes.first ?? Self.noLeader
         }
         guard let time = options.longPolling else { return empty }
         if let outcome = await wait(for: time, command, options) { return outcome }
-        // There is no room to wait. It asks again when it has its answer, which must not be at once.
+        // The queues are full. Delay the empty response, because the client polls again at once.
         try? await Task.sleep(for: min(time, Self.shortWait))
         return empty
     }
@@ -74,7 +73,7 @@ final class LongPollDispatcher: Sendable {
 
     /// Serves a long poll by hints alone.
     ///
-    /// - Returns: nil for what has to go to its group, or to all in turn.
+    /// - Returns: nil if the command must go to its own group, or to all groups in turn.
     func poll(_ command: Command, _ options: RequestOptions) async -> RequestOutcome? {
         guard options.idempotencyKey == nil, let time = options.longPolling, time >= Self.shortWait else { return nil }
         return await wait(for: time, command, options)
@@ -117,7 +116,7 @@ final class LongPollDispatcher: Sendable {
 
     private static func finding(_ outcome: RequestOutcome, of command: Command) -> WaitingWorkers.Finding {
         guard let answer = outcome.result else {
-            // A quarantine is one group's; every other rejection would be the same in all.
+            // A quarantine affects one group; every other rejection would be the same in all.
             return outcome.rejectionCode == nil || outcome.rejectionCode == .invalidState ? .failed : .gaveUp
         }
         if answer == command.content.emptyAnswer { return .nothing }
@@ -126,12 +125,12 @@ final class LongPollDispatcher: Sendable {
 
     private func leads(_ group: GroupID) -> Bool { groups.leader(of: group) == node }
 
-    /// A task that is cancelled waits no more.
+    /// Returns early if the task is cancelled.
     private func nextTurn(of worker: Worker, after input: WaitingWorkers.Input) async -> Turn {
         await withTaskCancellationHandler {
             await withCheckedContinuation { (continuation: CheckedContinuation<Turn, Never>) in
                 take(input, from: (worker, continuation))
-                // Whoever was cancelled before this was not waiting then.
+                // A cancellation before this point found no waiter.
                 if Task.isCancelled { take(.left(worker)) }
             }
         } onCancel: {
@@ -139,7 +138,7 @@ final class LongPollDispatcher: Sendable {
         }
     }
 
-    // MARK: Decisions and what follows
+    // MARK: Inputs and actions
 
     private func take(
         _ input: WaitingWorkers.Input,
@@ -165,7 +164,7 @@ final class LongPollDispatcher: Sendable {
             state.isTickPlanned = true
             planTick()
         }
-        // Not under the lock, which a task's cancellation takes.
+        // Outside the lock, because cancellation handlers take it.
         for (waiter, turn) in turns { waiter?.resume(returning: turn) }
         for task in cancelled { task?.cancel() }
     }

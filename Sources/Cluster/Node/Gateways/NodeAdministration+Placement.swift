@@ -5,7 +5,7 @@ import RaftCore
 import ReplicaCore
 import StateMachine
 
-/// What operators see of the placement, and do to it.
+/// Shows and changes the placement for operators.
 extension NodeAdministration {
     private static let pause = Duration.milliseconds(50)
 
@@ -101,7 +101,7 @@ extension NodeAdministration {
         }
     }
 
-    /// A cluster with one group gets its table when it is to have more.
+    /// Creates the placement table when a cluster with one group is about to get more.
     private func beginPlacing(
         for change: PlacementChange,
         _ reach: MemberReach,
@@ -123,7 +123,7 @@ extension NodeAdministration {
         guard members.allSatisfy(reach.includes), var table = groups.presentPlacement else {
             return .impossible(reason: "all nodes must run while groups are added; see 'thalweg cluster status'")
         }
-        // Whoever has made five voters wants to survive the loss of two.
+        // An operator who chose five voters wants to survive the loss of two.
         if table.rows[0].voters.count >= 5 { table.replicationFactor = 5 }
         let outcome = await groups.store(table, timeout: .seconds(10))
         guard outcome == .done || outcome.isOutdated else { return outcome }
@@ -131,7 +131,7 @@ extension NodeAdministration {
         return .done
     }
 
-    /// Takes all replicas off a node that is to be removed; `done` once it has none.
+    /// Moves all replicas off a node that is to be removed. Returns `done` once it has none.
     func vacate(_ node: NodeID, timeout: Duration) async -> RequestOutcome {
         let deadline = ContinuousClock.now + timeout
         func held(_ survey: PlacementSurvey) -> [GroupID] {
@@ -149,22 +149,22 @@ extension NodeAdministration {
             }
             guard outcome == .done else { return outcome }
         }
-        // Soon enough for whoever shows the progress.
+        // Return soon, so that the client can show progress.
         if await wait(until: min(deadline, .now + .seconds(2)), { held($0).isEmpty }) != nil { return .done }
         let rest = (groups.survey.map(held) ?? []).map { "\($0)" }.joined(separator: ", ")
         return .tooEarly(reason: "node \(node) still has replicas (groups \(rest)); see 'thalweg cluster plan'")
     }
 
-    /// Changes the table; if somebody else was first, changes what they have left.
+    /// Changes the table, and retries on the new version after a concurrent change.
     ///
-    /// - Parameter change: says whether that was all.
+    /// - Parameter change: returns whether the change is complete.
     private func edit(
         until deadline: ContinuousClock.Instant,
         _ change: (inout PlacementSurvey) throws(PlacementRefusal) -> Bool
     ) async -> RequestOutcome {
         var seen: Int64 = 0
         var isDone = false
-        // Also after the last change, so that this node shows it to whoever asks next.
+        // Also wait after the last change, so that the next request to this node sees it.
         while var survey = await wait(until: deadline, { $0.table.version > seen }), !isDone {
             seen = survey.table.version
             let isAll: Bool
@@ -192,7 +192,7 @@ extension NodeAdministration {
 }
 
 extension RequestOutcome {
-    /// Whether a table was refused because another one had taken its version.
+    /// Whether a table was rejected because a concurrent change took its version.
     fileprivate var isOutdated: Bool {
         if case .answered(.rejected(let rejection)) = self { rejection.code == .alreadyExists } else { false }
     }

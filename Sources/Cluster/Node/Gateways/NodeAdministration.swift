@@ -7,15 +7,15 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Carries out what an operator wants of the cluster.
+/// Executes operators' requests to the cluster.
 package struct NodeAdministration: ClusterAdministration {
     let node: NodeID
     let groups: NodeGroups
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     let link: ClusterLink?
-    /// Nil where clients may not move it.
+    /// Nil unless clients may move the clock.
     let clock: NodeClock?
-    /// Nil for a node that takes none.
+    /// Nil if the node takes no backups.
     let backups: BackupService?
     let comparisons: ClusterComparison
     let services: [any NodeService]
@@ -54,7 +54,7 @@ package struct NodeAdministration: ClusterAdministration {
         }
     }
 
-    /// With a placement table a node's role is the one in group 0, and it has some of the other groups.
+    /// With a placement table, a node's role is its role in group 0, and it hosts only some of the other groups.
     private func place(_ node: NodeID, _ status: inout MemberStatus) {
         status.roles = status.roles.filter { $0.key == .cluster }
         status.role = status.roles[.cluster] ?? MemberRole.none.rawValue
@@ -133,13 +133,13 @@ package struct NodeAdministration: ClusterAdministration {
         return await ask(runners, .transferLeadership(to: target), timeout: timeout)
     }
 
-    /// Has the leaders of these groups do something that an operator asks for, wherever they are, one after the other.
+    /// Sends an operator's request to the leaders of these groups, one after the other.
     private func ask(_ runners: [GroupRunner], _ errand: LeaderRequest, timeout: Duration) async -> RequestOutcome {
         let deadline = ContinuousClock.now + timeout
         for runner in runners {
             let rest = max(.zero, ContinuousClock.now.duration(to: deadline))
             let outcome = await runner.requests.ask(errand, timeout: rest)
-            // An operator can only ask again.
+            // Report it as retryable, since retrying is all that the operator can do.
             if case .failed(let reason) = outcome { return .refused(reason: reason) }
             if outcome != .done { return outcome }
         }

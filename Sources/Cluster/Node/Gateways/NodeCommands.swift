@@ -4,7 +4,7 @@ package import Outcomes
 import ReplicaCore
 package import StateMachine
 
-/// Takes commands of clients.
+/// Accepts clients' commands.
 package struct NodeCommands: CommandGateway {
     /// How long a command waits for the feature level that it needs.
     private static let levelPatience = Duration.seconds(6)
@@ -34,11 +34,11 @@ package struct NodeCommands: CommandGateway {
     }
 
     private func submitOnce(_ command: Command, options: RequestOptions) async -> RequestOutcome {
-        // Said at once and by any node: nothing is sent or executed first.
+        // Any node rejects these at once, before forwarding or executing.
         if let refusal = command.content.sizeRefusal ?? levelRefusal(of: command) {
             return .answered(.rejected(refusal))
         }
-        // Where all instances are in one group, every command names its group.
+        // With one group of instances, the command itself determines its group.
         guard groups.placement.visibleCount > 1 else { return await spread.ask(command.group, command, options) }
         return await spread.submit(command, options: options)
     }

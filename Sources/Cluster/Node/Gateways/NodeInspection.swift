@@ -6,7 +6,7 @@ import Records
 import ReplicaCore
 import Synchronization
 
-/// Tells the figures and the log of this node, and fetches those of the others.
+/// Serves the resource usage and recent log of this node, and fetches those of other nodes.
 package struct NodeInspection: InspectionGateway {
     let context: NodeContext
 
@@ -22,14 +22,14 @@ package struct NodeInspection: InspectionGateway {
         }
     }
 
-    /// For another node.
+    /// The encoded response to another node.
     var figuresAnswer: [UInt8] {
         var writer = ByteWriter()
         context.vitals.figures.withLock { $0 }.write(to: &writer)
         return writer.bytes
     }
 
-    /// For another node.
+    /// The encoded response to another node.
     func logAnswer(after number: Int) -> [UInt8] {
         let lines = context.configuration.recentLog.lines(after: number)
         var writer = ByteWriter()

@@ -4,7 +4,7 @@ import InstanceRecords
 package import StateMachine
 import StateStore
 
-/// Answers queries from the group that has what is asked for, or from all groups of instances.
+/// Answers queries from the group that owns the data, or from all groups of instances.
 package struct NodeQueries: QueryGateway {
     let placed: PlacedQueries
 
@@ -31,14 +31,14 @@ package struct NodeQueries: QueryGateway {
         }
     }
 
-    /// What each group of instances finds; nil for one that is left out.
+    /// The page of each group of instances; nil for a group that is omitted.
     private func pages(_ part: SearchRequest, _ consistency: ReadConsistency) async throws -> [SearchPage?] {
         try await ask { runner -> SearchPage? in
             do {
                 return try await placed.read(.search(part), in: runner, consistency).page
             } catch let error as QueryError {
                 guard error.code == .unavailable else { throw error }
-                // Whoever asks for what there is gets it without a group that no node in reach has.
+                // A stale read omits a group that no reachable node hosts.
                 if consistency == .stale, runner.isElsewhere { return nil }
                 let name = "group \(runner.group) cannot be read"
                 throw error.reason.hasPrefix(name) ? error : QueryError(.unavailable, "\(name): \(error.reason)")
@@ -65,7 +65,7 @@ package struct NodeQueries: QueryGateway {
         return try await placed.read(.resource(key), in: keeper(of: key), consistency).resource
     }
 
-    /// Definitions are read in the first group, which must not say of one that was deployed that there is none.
+    /// Definitions are read from group 1, so wait until it has received all deployments.
     private func waitForDefinitions(_ consistency: ReadConsistency) async throws {
         let deadline = ContinuousClock.now + .seconds(5)
         while consistency == .linearizable, placed.base.groups.placement.isBehind(EngineGroups.instances) {
@@ -86,15 +86,14 @@ package struct NodeQueries: QueryGateway {
         }.reduce(TenantUsage(), +)
     }
 
-    /// The group that keeps what has this key; the first one for what all have, and for keys that no group has given
-    /// out.
+    /// The group that issued this key. Group 1 for data that all groups have, and for keys that no group issued.
     private func keeper(of key: Key) -> GroupRunner {
         groups.first { $0.group == key.group } ?? groups[0]
     }
 
-    /// Asks all groups, many at once. The answers are in the order of the groups.
+    /// Queries all groups concurrently, and returns the results in group order.
     ///
-    /// - Throws: what the first throws that cannot answer: without it something would be missing.
+    /// - Throws: the first error, since the result would be incomplete.
     private func ask<Value: Sendable>(
         _ query: @escaping @Sendable (GroupRunner) async throws -> Value
     ) async throws -> [Value] {

@@ -5,7 +5,7 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// The port that clients reach a node on, once it is known; 0 before.
+/// The node's client port; 0 until it is bound.
 final class KnownPort: Sendable {
     private let value = Atomic<Int>(0)
 
@@ -14,14 +14,14 @@ final class KnownPort: Sendable {
     func set(_ number: Int) { value.store(number, ordering: .relaxed) }
 }
 
-/// Tells how this node is.
+/// Reports this node's status, readiness and metrics.
 package struct NodeStatus: StatusGateway {
     let configuration: NodeConfiguration
     let folder: DataFolder
     let port: KnownPort
     let groups: NodeGroups
     let node: NodeID
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     let link: ClusterLink?
     let damages: DamageMonitor
     let backups: BackupService?
@@ -71,10 +71,10 @@ package struct NodeStatus: StatusGateway {
         return status
     }
 
-    /// Of a group that other nodes serve, by what its leader reports.
+    /// The status of a group on other nodes, from its leader's report.
     static func status(ofOthers runner: GroupRunner, report: GroupReport?, node: NodeID) -> GroupStatus {
         let sight = runner.sight
-        // A replica that has left stands still until it is released.
+        // A removed replica makes no progress until it is released.
         let isMember = sight.members.allMembers.contains(node)
         let applied = runner.view.withLock { $0.appliedIndex }
         var status = GroupStatus(
@@ -103,7 +103,7 @@ package struct NodeStatus: StatusGateway {
                 return "group \(group) has no leader that may execute commands"
             }
         }
-        // Once it has been heard of, a group of other nodes is no reason to keep clients from this one.
+        // A remote group stops affecting readiness once its leader has reported.
         let unheard = groups.all.filter { $0.isElsewhere && directory[$0.group] == nil }
         if let unknown = unheard.first(where: { !down.contains($0.group) }) {
             return "this node has not heard of a leader of group \(unknown.group) yet"
@@ -112,8 +112,8 @@ package struct NodeStatus: StatusGateway {
         return damages.trouble ?? timeTrouble
     }
 
-    /// Those that no node can serve, as long as another group of instances has a leader: to send clients away from this
-    /// node would stop that one, too.
+    /// The groups that no node can serve, provided that another group of instances has a leader. They do not affect
+    /// readiness, because turning clients away would stop the working groups too.
     private func groupsThatAreDown(_ directory: GroupDirectory) -> Set<GroupID> {
         guard let reach = link?.reach, groups.placement.visibleCount > 1,
             groups.instances.contains(where: { directory.leader(of: $0.group) != nil })
@@ -123,7 +123,7 @@ package struct NodeStatus: StatusGateway {
         )
     }
 
-    /// Why timers do not run, said by the node that leads: it is the one whose clock counts.
+    /// Why timers do not run. Only a leader reports it, since only its clock matters.
     private var timeTrouble: String? {
         guard groups.views.contains(where: { $0.view.isLeader }) else { return nil }
         return timeWatch.trouble
@@ -166,7 +166,7 @@ package struct NodeStatus: StatusGateway {
         return (.sound, nil)
     }
 
-    /// Whether commands that come here are carried out: by this node, or by the leader it knows.
+    /// Whether commands sent here get executed, by this node or by a known leader.
     private static func canServe(_ view: GroupView) -> Bool {
         view.isLeader ? view.isReady : view.leader != nil
     }

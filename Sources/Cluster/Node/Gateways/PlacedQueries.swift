@@ -7,12 +7,12 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Reads one group, wherever it is: in this node's replica, or by asking a node that has one.
+/// Reads one group, from this node's replica or from a node that has one.
 struct PlacedQueries: Sendable {
-    /// How long a node is looked for that can answer, and how long one may take: for its read index and its search.
+    /// How long to look for a node that can respond, and how long that node may take for its read index and search.
     private static let patience = Duration.seconds(5)
     private static let answerPatience = Duration.seconds(20)
-    /// What fits into a frame between nodes.
+    /// The largest result that fits into a frame between nodes.
     private static let byteLimit = 7 << 20
     private static let codes: [QueryError.Code] = [.timeLimit, .unavailable, .invalid, .failed]
 
@@ -61,7 +61,7 @@ struct PlacedQueries: Sendable {
         return result
     }
 
-    // MARK: Asking others
+    // MARK: Remote groups
 
     private func readElsewhere(
         _ query: GroupQuery,
@@ -101,7 +101,7 @@ struct PlacedQueries: Sendable {
         throw QueryError(codes.indices.contains(code) ? codes[code] : .failed, try reader.string())
     }
 
-    /// What another node is told. Nothing is passed on a second time.
+    /// Responds to another node's query, which is never forwarded again.
     func answer(_ query: GroupQuery, in runner: GroupRunner, _ consistency: ReadConsistency) async -> [UInt8] {
         var writer = ByteWriter()
         writer.write(ForwardedRequest.version)

@@ -5,7 +5,7 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Takes commands to their groups where instances are in several. `GroupRouter` decides.
+/// Sends commands to their groups when there are several groups of instances. `GroupRouter` decides.
 final class RoutedCommands: Sendable {
     private let groups: NodeGroups
     private let router: Mutex<GroupRouter>
@@ -67,7 +67,7 @@ final class RoutedCommands: Sendable {
         )
     }
 
-    /// A group has named another one for the request.
+    /// Follows a group's redirection of the request to another group.
     @inline(never)
     private func follow(
         _ redirection: Answer,

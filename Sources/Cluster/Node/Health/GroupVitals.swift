@@ -1,14 +1,14 @@
 package import Identifiers
 package import Synchronization
 
-/// What a group's thread and those who watch the node's health share.
+/// Counters and flags shared between a group's thread and the health monitors.
 package final class GroupVitals: Sendable {
-    /// Odd while a write to the log is under way.
+    /// Odd while a log write is in progress.
     package let writeMark = Atomic<UInt64>(0)
-    /// How often another node than before became known as the leader.
+    /// The number of leader changes seen.
     package let leaderChanges = Atomic<UInt64>(0)
     /// Whether the disk has too little space for more of the leader's entries.
     package let isReplicationPaused = Atomic<Bool>(false)
-    /// The entry at which the last read barrier was passed; only of groups with observers, and of group 0.
+    /// The applied index at the last read barrier. Kept only for group 0 and groups with observers.
     package let lastReadIndex = Mutex(LogIndex.zero)
 }

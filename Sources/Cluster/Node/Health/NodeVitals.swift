@@ -3,11 +3,11 @@ package import Gateway
 import Identifiers
 package import Synchronization
 
-/// What the parts of a node report to whoever monitors its health. Reading it never touches a disk.
+/// The health data of a node's parts. Reading it never touches a disk.
 package final class NodeVitals: Sendable {
     /// As last measured.
     package let figures = Mutex(NodeResources(startTime: NodeClock.wall.rawValue))
-    /// The folder; nil for a node that is alone.
+    /// The certificate folder; nil for a single server.
     private let certificates: String?
     private let clock: NodeClock
     private let expiry = Mutex<Int64?>(nil)
@@ -20,12 +20,12 @@ package final class NodeVitals: Sendable {
         readCertificates()
     }
 
-    /// - Parameter check: says what a service has lost of its files, or nil. Must not block.
+    /// - Parameter check: describes a service's lost files, or returns nil. Must not block.
     package func watchDamage(_ check: @escaping @Sendable () -> String?) { damageChecks.withLock { $0.append(check) } }
 
     var damage: String? { damageChecks.withLock { $0 }.compactMap { $0() }.first }
 
-    /// From now on this node is expected to have recent backups, if it has a schedule for them.
+    /// Starts tracking the age of backups, if they are scheduled.
     func watch(_ service: BackupService) { backups.withLock { $0 = (service, clock.now) } }
 
     /// Nil without a schedule for backups.
@@ -39,7 +39,7 @@ package final class NodeVitals: Sendable {
     /// When the certificates in use stop working, in seconds since 1970.
     package var certificateExpiry: Int64? { expiry.withLock { $0 } }
 
-    /// Called when certificates are taken into use: a renewed file that was never loaded does not help.
+    /// Called when certificates are loaded: a renewed file does not count until then.
     func readCertificates() {
         guard let certificates, let all = try? CertificateSummary.read(certificates) else { return }
         let own = all.filter { $0.subject?.nodeID != nil }.compactMap { $0.notAfter }.min()

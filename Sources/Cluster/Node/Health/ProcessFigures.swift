@@ -1,7 +1,7 @@
 import Foundation
 import Glibc
 
-/// What the kernel says of this process. Reads no disk.
+/// This process's resource usage, from the kernel. Reads no disk.
 package enum ProcessFigures {
     package static var residentBytes: UInt64? {
         let pages = DataFolder.readText("/proc/self/statm")?.split(separator: " ").dropFirst().first

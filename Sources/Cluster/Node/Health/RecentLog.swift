@@ -6,12 +6,12 @@ package final class RecentLog: Sendable {
     private static let lineCount = 1_000
     private static let lineBytes = 2_000
 
-    /// A ring, and how many lines there have been.
+    /// A ring buffer, and the total number of lines.
     private let state = Mutex<(lines: [LogLine], count: Int)>(([], 0))
 
     package init() {}
 
-    /// Keeps the beginning of a line, in place of the oldest one.
+    /// Stores a line, truncated, in place of the oldest one.
     package func add(_ bytes: [UInt8], level: String) {
         let text = String(decoding: bytes.prefix(Self.lineBytes), as: UTF8.self)
         state.withLock { state in
@@ -25,7 +25,7 @@ package final class RecentLog: Sendable {
         }
     }
 
-    /// Who is ahead has read an earlier process, and gets all there are.
+    /// A number beyond the last line comes from an earlier process, and gets all lines.
     func lines(after number: Int) -> [LogLine] {
         state.withLock { state in
             let first = max(number > state.count ? 0 : number, state.count - state.lines.count)

@@ -5,7 +5,7 @@ import RaftCore
 import RaftLog
 package import StateMachine
 
-/// Shows the log of a node that does not run, to people and to programs. Nothing in its folder changes.
+/// Prints the log of a stopped node, as text or JSON. Does not change its folder.
 package struct LogListing {
     /// Which entries are shown, and how.
     package struct Selection: Sendable {
@@ -15,7 +15,7 @@ package struct LogListing {
         package var first: UInt64?
         /// How many of each group at most; nil for all.
         package var count: Int?
-        /// Whether people see each event in full; programs always do.
+        /// Whether text output shows each event in full. JSON output always does.
         package var showsEvents: Bool
         /// Each entry is a JSON document.
         package var isJSON: Bool
@@ -37,8 +37,8 @@ package struct LogListing {
     private let selection: Selection
     private let line: (String) throws -> Void
 
-    /// - Parameter line: gets one line after the other.
-    /// - Throws: why there is nothing to show, in words for the operator, or what `line` throws.
+    /// - Parameter line: receives each line.
+    /// - Throws: a message for the operator, or the error of `line`.
     package static func show(
         dataFolder: String,
         _ selection: Selection,
@@ -94,7 +94,7 @@ package struct LogListing {
         return LogIndex(status.lastIndex.rawValue - UInt64(count) + 1)
     }
 
-    /// Some entries from the first one on, or why that one cannot be read.
+    /// Entries starting at `first`, or the error if that entry cannot be read.
     private func read(
         _ group: GroupID,
         from first: LogIndex,
@@ -103,7 +103,7 @@ package struct LogListing {
         do {
             return .success(try log.entries(of: group, from: first, through: last, maxBytes: LogListing.bytesPerRead))
         } catch let error as RaftLogError where error.code == .corrupted {
-            // What is before the damage is shown.
+            // Show the entries before the damage.
             guard let damaged = error.index, damaged > first, damaged <= last else { return .failure(error) }
             return try read(group, from: first, through: damaged.previous)
         }

@@ -4,12 +4,12 @@ import RaftCore
 import ReplicaCore
 import StateMachine
 
-/// What an entry of a log says, for people and programs that read logs.
+/// The decoded content of a log entry, for display.
 struct LoggedEntry {
     /// By the group's clock; only events have one.
     private(set) var time: GroupTime?
     private(set) var events: [(name: String, fields: JSONObject)] = []
-    /// What an entry without events says, or why not all of it can be read.
+    /// Describes an entry without events, or why decoding stopped.
     private(set) var note: String?
 
     init(_ entry: LogEntry, by catalogue: Catalogue) {
@@ -35,7 +35,7 @@ struct LoggedEntry {
                 }
             )
         } catch {
-            // A newer version may have written it: what comes before that is shown.
+            // A newer version may have written it. Show the events decoded so far.
             note = "\(error)"
         }
     }
@@ -64,9 +64,9 @@ struct LoggedEntry {
         }
     }
 
-    // MARK: As it is shown
+    // MARK: Output
 
-    /// In one line: the kinds of events in their order, with how many come one after the other.
+    /// One line: the kinds of events in order, with a count for each run.
     var summary: String {
         var kinds: [(name: String, count: Int)] = []
         for event in events {
@@ -80,7 +80,7 @@ struct LoggedEntry {
         return (words + [note].compactMap { $0 }).joined(separator: ", ")
     }
 
-    /// In full, as members of a document.
+    /// Adds the full content to a JSON object.
     func add(to document: inout JSONObject) {
         if let time { document.set("time", .string(LoggedFields.text(of: time))) }
         if !events.isEmpty {

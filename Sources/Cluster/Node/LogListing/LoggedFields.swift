@@ -4,7 +4,7 @@ import JSON
 import Records
 import StateMachine
 
-/// Collects what an event says under the names that its fields were declared with.
+/// Collects an event's fields under their declared names.
 struct LoggedFields: FieldVisitor {
     typealias Failure = any Error
 
@@ -26,7 +26,7 @@ struct LoggedFields: FieldVisitor {
         try content.fields(&self)
     }
 
-    /// As the API writes moments; a number for what is no moment, such as "never".
+    /// Formats a time as the API does, or as a number if it is out of range, such as "never".
     static func text(of time: GroupTime) -> String {
         guard (0..<253_402_300_800_000).contains(time.rawValue) else { return "\(time)" }
         let (seconds, milliseconds) = time.rawValue.quotientAndRemainder(dividingBy: 1_000)
@@ -57,7 +57,7 @@ struct LoggedFields: FieldVisitor {
 
     private static func json(_ value: some FieldValue) throws -> JSONValue {
         switch value {
-        // Not every reader of JSON has integers that are as long, so keys are text in the API, too.
+        // Keys are strings, as in the API, because not every JSON parser has 64-bit integers.
         case let key as Key: return .string("\(key)")
         case let time as GroupTime: return .string(text(of: time))
         case let word as any NumberedWord: return .string("\(word)")
@@ -70,7 +70,7 @@ struct LoggedFields: FieldVisitor {
     }
 }
 
-/// What a table would keep of a field, as JSON.
+/// A field's column value, as JSON.
 private struct ColumnValue: ColumnWriter {
     private(set) var json = JSONValue.null
 

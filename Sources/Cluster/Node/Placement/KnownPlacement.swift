@@ -7,11 +7,11 @@ import Synchronization
 /// What this node knows of where groups should be and where they are.
 final class KnownPlacement: Sendable {
     let directory = Mutex(GroupDirectory())
-    /// As this node's replica of group 0 has it; empty in a cluster with one group of instances.
+    /// From this node's replica of group 0; empty in a cluster with one group of instances.
     let backlog = Mutex(ClusterBacklog())
     /// The snapshots that this node is making or fetching.
     let copies = Mutex<[GroupID: CopyProgress]>([:])
-    /// How many groups this node will search after a restart, whatever it learns until then.
+    /// The group count stored in the data folder, which this node searches at least after a restart.
     let keptCount: Atomic<Int>
     /// How many groups of instances there may ever be.
     let limit: Int
@@ -24,7 +24,7 @@ final class KnownPlacement: Sendable {
     /// - Parameters:
     ///   - founded: how many groups the cluster began with; nil for a node that learns that from the table.
     ///   - visible: how many the data folder says there are.
-    ///   - mayGrow: false for a node that is alone.
+    ///   - mayGrow: false for a single server.
     init(founded: Int?, visible: Int, mayGrow: Bool = true) {
         limit = mayGrow ? GroupCounts.limit : visible
         self.founded = founded
@@ -32,19 +32,19 @@ final class KnownPlacement: Sendable {
         keptCount = Atomic(visible)
     }
 
-    /// As this node's replica of group 0 has it.
+    /// From this node's replica of group 0.
     var table: PlacementTable? { stored.withLock { $0 } }
-    /// The same for the slots; nil before that replica has been read, and with one group of instances.
+    /// From this node's replica of group 0; nil before it has been read, and with one group of instances.
     var slots: SlotTable? { storedSlots.withLock { $0 } }
     var drainedGroups: Set<GroupID> { stored.withLock { $0?.drainedGroups ?? [] } }
-    /// The group that is to give slots away.
+    /// The source group of the current slot move.
     var slotMoveSource: GroupID? { stored.withLock { $0?.slotMove?.run.group } }
     /// How many groups may have instances.
     var visibleCount: Int { visible.load(ordering: .relaxed) }
     /// False for a cluster with one group of instances, which is on every member.
     var isInUse: Bool { visibleCount > 1 || table != nil }
 
-    /// Whether what each group does by itself has to be rationed.
+    /// Whether per-group background work has to be throttled.
     var hasManyGroups: Bool { NodeGroups.areMany(visibleCount) }
 
     /// Whether idle groups of instances sleep.
@@ -60,7 +60,7 @@ final class KnownPlacement: Sendable {
         return counts
     }
 
-    /// Worked out once for each version of the table: with many groups that takes a while.
+    /// Cached for each version of the table, because it is slow with many groups.
     func plannedLeaders(of table: PlacementTable) -> [GroupID: NodeID] {
         planned.withLock { planned in
             if planned.version != table.version { planned = (table.version, table.leaders) }
@@ -72,7 +72,7 @@ final class KnownPlacement: Sendable {
 
     func isBehind(_ group: GroupID) -> Bool { backlog.withLock { $0.isBehind(group) } }
 
-    /// Takes what group 0 has committed of its transfers.
+    /// Updates the backlog from group 0's committed transfers.
     func adopt(_ open: [(link: GroupLinkRecord, oldest: Int64)], at index: LogIndex) {
         var next = ClusterBacklog()
         next.index = index
@@ -84,7 +84,7 @@ final class KnownPlacement: Sendable {
 
     func adopt(slots: SlotTable) { storedSlots.withLock { $0 = slots } }
 
-    /// Takes what group 0 has committed.
+    /// Updates the table from group 0's committed layout.
     func adopt(_ layout: ClusterLayoutRecord) throws {
         guard layout.version != table?.version else { return }
         let table = try PlacementTable(version: layout.version, counts: layout.counts, content: layout.content)

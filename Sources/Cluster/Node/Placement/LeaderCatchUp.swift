@@ -7,14 +7,14 @@ import Synchronization
 /// no leader (`docs/internals/groups.md`). `ClusterBacklog` decides.
 struct LeaderCatchUp: Sendable {
     private static let pause = Duration.milliseconds(20)
-    /// For how many milliseconds group 0 is waited for while a majority of its voters is in reach.
+    /// How many milliseconds to wait for group 0 while a majority of its voters is reachable.
     private static let patience: Int64 = 5_000
 
     let groups: NodeGroups
     let link: ClusterLink
     let clock: NodeClock
 
-    /// Lets the leader of a term go on as soon as it may. Ends with that, or with the leadership.
+    /// Releases the leader of a term once it has caught up. Returns then, or when its leadership ends.
     func brief(_ runner: GroupRunner, term: Term) async {
         await confirmBacklog()
         let (group, start) = (runner.group, clock.now)
@@ -29,8 +29,8 @@ struct LeaderCatchUp: Sendable {
         runner.post(.briefed(term, isUpToDate: true))
     }
 
-    /// Waits until the backlog shows all that group 0 had committed before. Running groups go on without group 0, so
-    /// if that cannot say, what this node has must do.
+    /// Waits until the backlog includes everything that group 0 has committed. Groups must work without group 0, so
+    /// this falls back to the local backlog if group 0 is unavailable.
     private func confirmBacklog() async {
         let (cluster, deadline) = (groups.cluster, clock.now + Self.patience)
         repeat {
@@ -38,7 +38,7 @@ struct LeaderCatchUp: Sendable {
             if await cluster.requests.passReadBarrier(.current, timeout: .seconds(1)) { break }
             try? await Task.sleep(for: Self.pause)
         } while clock.now < deadline && !Task.isCancelled
-        // How far the replica was when it let a reader pass last.
+        // The replica's index at its last read barrier.
         let wanted = cluster.vitals.lastReadIndex.withLock { $0 }
         while groups.placement.backlog.withLock({ $0.index < wanted }), clock.now < deadline, !Task.isCancelled {
             try? await Task.sleep(for: .milliseconds(1))

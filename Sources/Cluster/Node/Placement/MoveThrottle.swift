@@ -3,8 +3,9 @@ import Identifiers
 import ReplicaCore
 import Synchronization
 
-/// Slows down the making, fetching and checking of snapshots for replicas that move, and notes how far each is
-/// (`docs/internals/placement.md`). `PlacementSurvey` says whether, anew at each step; `CopyThrottle` says how much.
+/// Throttles the making, fetching and checking of snapshots for replica moves, and records their progress
+/// (`docs/internals/placement.md`). `PlacementSurvey` decides at each step whether to throttle, and `CopyThrottle` how
+/// much.
 final class MoveThrottle: Sendable {
     /// One snapshot that is being made or fetched. Its calls may block, and may come from several threads.
     final class Copy: Sendable {
@@ -29,7 +30,7 @@ final class MoveThrottle: Sendable {
             return pace.groups.survey?.mayThrottle(group, to: receiver) ?? false
         }
 
-        /// Somebody needs it who must not wait.
+        /// Stops throttling, because a repair needs this snapshot.
         func hurry() { isUrgent.store(true, ordering: .relaxed) }
 
         func copied(_ count: Int) {
@@ -45,7 +46,7 @@ final class MoveThrottle: Sendable {
             Thread.sleep(forTimeInterval: Double(rest) / 1_000)
         }
 
-        /// Rows were checked for so long.
+        /// Pauses in proportion to the time spent checking rows.
         func worked(for time: Duration) {
             guard isThrottled else { return }
             Thread.sleep(forTimeInterval: min(1, Double(CopyThrottle.restFactor) * (time / .seconds(1))))
@@ -68,7 +69,7 @@ final class MoveThrottle: Sendable {
 
     func beginMaking(_ group: GroupID) -> Copy { begin(CopyProgress(group, bytes: 0, total: nil), receiver: nil) }
 
-    /// - Parameter kept: how many of the bytes are here already.
+    /// - Parameter kept: the number of bytes already present.
     func beginFetching(_ group: GroupID, total: UInt64, kept: UInt64) -> Copy {
         begin(CopyProgress(group, bytes: Int64(clamping: kept), total: Int64(clamping: total)), receiver: node)
     }

@@ -20,7 +20,7 @@ extension NodeGroups {
         return survey
     }
 
-    /// How many groups `LeadershipMonitor` has still to hand over, on all nodes together.
+    /// The number of leadership transfers that `LeadershipMonitor` still has to make, on all nodes.
     func leadersToMove(_ survey: PlacementSurvey, reach: MemberReach) -> Int {
         let (planned, labels) = (placement.plannedLeaders(of: survey.table), sites?.labels ?? [:])
         return survey.leadersToMove { group, voters in
@@ -28,13 +28,13 @@ extension NodeGroups {
         }
     }
 
-    /// A first table, which has every group where it is; nil while that is not known.
+    /// An initial table that leaves every group where it is; nil until their members are known.
     var presentPlacement: PlacementTable? {
         let voters = instances.map(\.sight.members.voters)
         return voters.contains { $0.isEmpty } ? nil : PlacementTable(voters: voters)
     }
 
-    /// Has group 0 take a table as the next version of the one that it was made from.
+    /// Stores a table in group 0 as the successor of the version that it was derived from.
     func store(_ table: PlacementTable, timeout: Duration) async -> RequestOutcome {
         let layout = ClusterLayoutRecord(version: table.version + 1, counts: table.counts, content: table.content)
         return await cluster.requests.ask(.command(coordinator.changeLayout(layout)), timeout: timeout)

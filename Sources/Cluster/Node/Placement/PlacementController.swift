@@ -6,11 +6,11 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Carries out the placement table (`docs/internals/placement.md`). Every node starts and releases its own replicas,
-/// every leader changes the members of its group, and the leader of group 0 writes the next move. `PlacementSurvey` and
-/// `MemberReconciler` decide; whatever fails is found again by the next look.
+/// Reconciles the cluster with the placement table (`docs/internals/placement.md`). Every node starts and releases its
+/// own replicas, every leader changes the members of its group, and the leader of group 0 writes the next move.
+/// `PlacementSurvey` and `MemberReconciler` decide; a failed step is retried in the next pass.
 actor PlacementController {
-    /// One of each runs at a time, and none waits for another.
+    /// At most one task runs for each job, independently of the others.
     private enum Job: Hashable {
         case replica(GroupID)
         case members(GroupID)
@@ -24,11 +24,11 @@ actor PlacementController {
     }
 
     private static let interval = Duration.milliseconds(200)
-    /// Each that is started or released takes a thread meanwhile.
+    /// Starting or releasing a replica occupies a thread.
     private static let replicasAtOnce = 32
     private static let patience = Duration.seconds(3)
-    /// Milliseconds for which a replica stays after its group can do without it: queries in it end, and the other
-    /// members save that it is gone.
+    /// Milliseconds to keep a replica that its group no longer needs, so that its queries finish and the other members
+    /// save its removal.
     private static let grace: Int64 = 10_000
 
     private let base: NodeBase
@@ -46,7 +46,7 @@ actor PlacementController {
     func run() async {
         while !isStopped {
             if base.groups.placement.isInUse { look() }
-            // A look takes the longer the more groups there are.
+            // A pass takes longer with more groups.
             try? await Task.sleep(for: base.groups.areMany ? Self.interval * 5 : Self.interval)
         }
     }
@@ -96,8 +96,8 @@ actor PlacementController {
         }
     }
 
-    /// Group 0 stops waiting for groups without a leader. One that had a leader after all, which was paused or cut
-    /// off, is held until it has caught up.
+    /// Makes group 0 stop waiting for groups without a leader. If such a group did have a leader, paused or cut off,
+    /// that leader is held until it has caught up.
     private func seeToBacklog() {
         let groups = base.groups
         let backlog = groups.placement.backlog.withLock { $0 }
@@ -135,7 +135,7 @@ actor PlacementController {
         }
     }
 
-    /// Groups are asked again and again for what the table wants of them, and do it once.
+    /// Repeats the table's slot commands until they are done. They are idempotent.
     private func seeToSlots(_ survey: PlacementSurvey) {
         let groups = base.groups
         if let move = survey.slotMoveUnderWay, let source = groups[move.run.group] {

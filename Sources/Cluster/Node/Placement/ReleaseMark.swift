@@ -1,9 +1,8 @@
 import Identifiers
 import RaftLog
 
-/// The file `released-<group>` of a data folder says that the node has given up a state on purpose
-/// (`docs/internals/placement.md`). It names that state's generation, so it ceases to count in the very transaction in
-/// which the log takes another.
+/// The file `released-<group>` records that the node deleted a state on purpose (`docs/internals/placement.md`). It
+/// names that state's generation, so the log transaction that installs a new generation also invalidates it.
 enum ReleaseMark {
     static func write(_ status: GroupStatus, in folder: DataFolder) throws {
         try DataFolder.writeDurably("\(status.stateGeneration)\n", to: "released-\(status.group)", in: folder.path)

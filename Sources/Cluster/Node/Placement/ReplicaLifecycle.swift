@@ -7,8 +7,8 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Starts and ends replicas while the node runs. One that ends loses its state and its history, but keeps its term, its
-/// vote and the end of its log: to its group it is a member that is switched off (`docs/internals/placement.md`).
+/// Starts and releases replicas while the node runs. A released replica loses its state and history, but keeps its
+/// term, its vote and the end of its log, so its group sees it as a stopped member (`docs/internals/placement.md`).
 final class ReplicaLifecycle: Sendable {
     private let base: NodeBase
     private let starter: GroupStarter
@@ -35,14 +35,14 @@ final class ReplicaLifecycle: Sendable {
         self.right = right
     }
 
-    /// Waits for the change in work; there is none after it.
+    /// Waits for the current change, and prevents further ones.
     func stop() { isStopped.withLock { $0 = true } }
 
     private func change(_ body: @escaping @Sendable () throws -> Void) async throws {
         try await offload { [self] in try isStopped.withLock { if !$0 { try body() } } }
     }
 
-    /// Writes down how many groups there are; only then does the node say that it knows.
+    /// Stores the number of groups. The node reports the new count only afterwards.
     func keepCount() async throws {
         try await change { [base] in
             let count = base.groups.placement.visibleCount
@@ -56,7 +56,7 @@ final class ReplicaLifecycle: Sendable {
     func host(_ runner: GroupRunner, _ survey: PlacementSurvey) async throws {
         let (group, log) = (runner.group, base.log)
         if try !log.groups().contains(group) {
-            // A group never leaves the log, so no node founds one twice. All others wait for a snapshot.
+            // A group never leaves the log, so no node founds one twice. Non-founders wait for a snapshot.
             let founders = survey.table[group]?.founders ?? []
             let founding = Founding.snapshot(Membership(configuration: ClusterConfiguration(voters: founders)))
             let snapshot = founders.contains(base.node) ? founding : SnapshotMetadata()
@@ -89,18 +89,18 @@ final class ReplicaLifecycle: Sendable {
         base.logger.notice("started a replica", metadata: ["group": "\(runner.group)"])
     }
 
-    /// Gets the leader's state for a replica that comes back.
+    /// Fetches the leader's state for a released replica that returns.
     private func fetchState(_ report: GroupReport) async throws {
         guard let transport = cluster.link.files else { throw NodeFailure("the node is starting") }
         let status = try base.log.status(of: report.group)
         let states = try starter.states(of: report.group, hasHistory: true)
-        // The log may end with entries that were never committed, further than an idle group will get.
+        // The log may end with uncommitted entries, at an index that an idle group never reaches.
         let needed = max(min(status.lastIndex, report.index), status.hardState.commit, status.snapshot.index.next)
         var replacement = StateReplacement(
             StateRepair(atLeast: needed, sources: []),
             from: .leader,
             for: base.node,
-            // The leader takes its time to make a snapshot for a move.
+            // The leader throttles the snapshot for a move.
             timing: StateReplacement.Timing(patience: 600_000)
         )
         let incoming = IncomingFolder(path: "\(states.path)/incoming", schema: base.configuration.installation.schema)
@@ -121,7 +121,7 @@ final class ReplicaLifecycle: Sendable {
         }
     }
 
-    // MARK: Ending
+    // MARK: Releasing
 
     func release(_ runner: GroupRunner) async throws {
         try await change { [self] in

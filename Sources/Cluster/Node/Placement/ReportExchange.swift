@@ -4,20 +4,20 @@ import RaftCore
 import ReplicaCore
 import Synchronization
 
-/// Tells all nodes which groups this one leads, hears the same of them, and points requests for groups that are not
-/// here to their leaders. It never waits, and is silent in a cluster with one group of instances.
+/// Exchanges reports on which groups each node leads, and routes requests for remote groups to their leaders. Never
+/// blocks, and is inactive in a cluster with one group of instances.
 final class ReportExchange: Sendable {
     /// Milliseconds between two reports; twice as many with many groups.
     private static let interval: Int64 = 500
 
-    /// The shorter and more frequent word that a node lives.
+    /// Node heartbeats, which are smaller and more frequent than reports.
     let presence: PresenceExchange
     private let groups: NodeGroups
     private let link: ClusterLink
     private let clock: NodeClock
-    /// Held while a report is made and sent, so that reports leave in their order.
+    /// Locked while a report is built and sent, so that reports stay in order.
     private let nextReport = Mutex(WallTime.min)
-    /// Whether groups that do not exist yet are known to be elsewhere, which they stay until they do.
+    /// Whether the groups that do not exist yet have been marked as remote. They stay so until they are created.
     private let areAllSeen = Atomic<Bool>(false)
 
     init(groups: NodeGroups, link: ClusterLink, clock: NodeClock) {
@@ -32,8 +32,8 @@ final class ReportExchange: Sendable {
         if clock.now >= nextReport.withLock({ $0 }) { report() }
     }
 
-    /// A leader or the members of a group have changed. With many groups that happens to hundreds at once, and each
-    /// report names all: then they share the next tick's.
+    /// Reports a change of leader or members. With many groups, hundreds change at once and each report lists all of
+    /// them, so they share the next tick's report.
     func hurry() {
         if groups.areMany { nextReport.withLock { $0 = .min } } else { report() }
     }
@@ -92,7 +92,7 @@ final class ReportExchange: Sendable {
             for runner in groups.possible.dropFirst().prefix(count) {
                 let (isLeader, voters) = runner.view.withLock { ($0.isLeader, $0.membership.configuration.voters) }
                 let members = directory[runner.group]?.members
-                // A replica that is still coming, or about to go, may be far behind and never hear of a leader.
+                // A replica that is being added or removed may be far behind and never hear from a leader.
                 let lists = [voters, table?[runner.group]?.voters, members?.voters]
                 let isHere = isLeader || lists.allSatisfy { $0?.contains(node) ?? true }
                 let leader = directory.leader(of: runner.group).flatMap { $0 == node ? nil : $0 }
