@@ -5,20 +5,19 @@ import RaftCore
 import Records
 package import StateMachine
 
-/// The payload of one log entry: the events of one batch, with what else every replica must agree on.
+/// The payload of one log entry: one batch's events, and the other values that all replicas must agree on.
 ///
-/// Stored form: version, group time, key counter, chain, then the events to the end. If these are compressed the
-/// version is another one, and the number of their bytes comes before them. Events of one kind are much alike, so that
-/// a batch of many takes a sixth of its room: in the log, on the way to other members, and in the history
-/// (`docs/internals/commands.md`).
+/// Stored form: version, group time, key counter, chain, then the events. Compressed events have another version and
+/// are preceded by their uncompressed size. Events of one kind are similar, so a large batch shrinks to a sixth in the
+/// log, on the network and in the history (`docs/internals/commands.md`).
 package enum BatchEntry {
     package static let version: UInt8 = 2
     private static let compressedVersion: UInt8 = 3
-    /// An entry is never larger (`docs/internals/commands.md`), nor are its events.
+    /// The maximum size of an entry, and of its uncompressed events (`docs/internals/commands.md`).
     package static let byteLimit = 4 << 20
-    /// What an entry takes at most beside its events.
+    /// The maximum size of an entry's header.
     package static let overheadLimit = 96
-    /// Fewer bytes are not worth it.
+    /// Smaller batches are not worth compressing.
     private static let leastCompressed = 1_024
     /// Fewer bytes are not worth a Huffman code.
     private static let leastCoded = 16_384
@@ -26,8 +25,8 @@ package enum BatchEntry {
     package struct Header: Hashable, Sendable {
         package var time: GroupTime
         package var keyCounter: Int64
-        /// The checksum of these events and of all that were applied before them: bytes that are not those of the
-        /// leader, or do not follow upon what the replica has, are noticed before they are applied.
+        /// The checksum of these events, chained to all earlier ones. Detects damaged or out-of-sequence bytes before
+        /// they are applied.
         package var chain: UInt32
 
         package init(time: GroupTime, keyCounter: Int64, chain: UInt32) {
@@ -37,23 +36,23 @@ package enum BatchEntry {
         }
     }
 
-    /// What a payload holds.
+    /// A decoded header with its encoded events.
     struct Content {
         var header: Header
-        /// The events are what is left of this.
+        /// Positioned at the first event.
         fileprivate var reader: ByteReader
         fileprivate var bytes: [UInt8]
 
-        /// What the events come to, following upon some chain.
+        /// The checksum of the events, chained to `previous`.
         func chain(after previous: UInt32) -> UInt32 { BatchEntry.chain(after: previous, bytes[reader.position...]) }
 
-        /// Gives one event after the other, of the kinds of a catalogue.
+        /// Decodes the events in order.
         func visitEvents(by catalogue: Catalogue, _ body: (Event) throws -> Void) throws {
             var reader = reader
             while !reader.isAtEnd { try body(try catalogue.event(from: &reader)) }
         }
 
-        /// Applies one event after the other, of the kinds of a catalogue.
+        /// Applies the events in order.
         func applyEvents(by catalogue: Catalogue, to state: any GroupState) throws -> EventSummary {
             var reader = reader
             var summary = EventSummary()
@@ -62,7 +61,7 @@ package enum BatchEntry {
         }
     }
 
-    /// The chain after some events.
+    /// Extends the checksum chain by some events.
     package static func chain(after previous: UInt32, _ eventBytes: ArraySlice<UInt8>) -> UInt32 {
         var checksum = CRC32C()
         checksum.add(previous)
@@ -70,7 +69,7 @@ package enum BatchEntry {
         return checksum.value
     }
 
-    /// - Parameter compressor: nil leaves the events as they are.
+    /// - Parameter compressor: nil leaves the events uncompressed.
     package static func encode(_ header: Header, eventBytes: [UInt8], by compressor: Compressor? = nil) -> [UInt8] {
         let level: Compressor.Level = eventBytes.count >= leastCoded ? .usual : .quick
         let frame = eventBytes.count >= leastCompressed ? compressor?.compress(eventBytes, level: level) : nil
@@ -85,7 +84,7 @@ package enum BatchEntry {
         return writer.bytes
     }
 
-    /// Reads a payload: the header first, then event by event, of the kinds of a catalogue.
+    /// Decodes a payload: the header, then each event.
     ///
     /// - Throws: `DecodingFailure`, `UnknownEventKind`, or what the bodies throw.
     @discardableResult
@@ -101,7 +100,7 @@ package enum BatchEntry {
         return content.header
     }
 
-    /// Reads a payload as far as its events.
+    /// Decodes the header and decompresses the events.
     ///
     /// - Throws: `DecodingFailure`.
     static func open(_ payload: [UInt8], by decompressor: Decompressor) throws -> Content {
@@ -143,14 +142,14 @@ package enum BatchEntry {
     }
 }
 
-/// The payload of an entry that changes no rows, but says something of the state itself (`StateVote`).
+/// The payload of an entry that changes no rows, but takes part in comparing states (`StateVote`).
 ///
 /// Stored form: 255, version, kind, one number.
 package enum MarkerEntry: Hashable, Sendable {
-    /// Each member tells the others what its state comes to right after this entry, by a version of the digest.
+    /// Each member reports its digest right after this entry, in the given digest version.
     case check(digestVersion: UInt8)
-    /// The entry at this index counts as empty, for a majority could not apply it. Whoever has applied it has a wrong
-    /// state.
+    /// The entry at this index counts as empty, because a majority could not apply it. A member that has applied it has
+    /// a wrong state.
     case void(LogIndex)
     /// An operator has decided that this member's state is right.
     case choose(NodeID)

@@ -2,14 +2,15 @@ import Identifiers
 import Records
 import StateMachine
 
-/// What waits to be executed. What was woken up and what the leader itself was told come first; then what is due by
-/// time, chains that go on, and what clients sent take turns, so that none keeps the others out.
+/// The commands waiting for execution. Woken requests and the leader's internal commands come first. Then due timers,
+/// continuations and client commands take turns, so that none starves the others.
 struct CommandQueue {
     enum Item {
         case client(SubmittedRequest)
         case scheduled(InternalCommand)
 
-        /// What group 0 sends, and what the leader decides itself, such as a quarantine of just that.
+        /// Whether it runs while the queue is held: transfers from group 0, and the leader's own commands such as a
+        /// quarantine.
         var passesHold: Bool {
             guard case .scheduled(let command) = self else { return false }
             return command.content.isFromClusterGroup || command.source == .leader
@@ -35,10 +36,10 @@ struct CommandQueue {
     private var continuations = HeadedList<InternalCommand>()
     private var waiting = HeadedList<SubmittedRequest>()
     private var turn = Turn.due
-    /// Set while the group may lack something that group 0 has promised to clients: all else waits.
+    /// Set while the group may lack something that group 0 has acknowledged to clients. Everything else waits.
     var isHeld = false
 
-    /// Whether there is nothing to be taken now.
+    /// Whether nothing can be dequeued now.
     var isEmpty: Bool {
         guard !isHeld else { return !urgent.contains { $0.passesHold } }
         return urgent.isEmpty && due.isEmpty && continuations.isEmpty && waiting.isEmpty
@@ -54,10 +55,10 @@ struct CommandQueue {
     mutating func appendDue(_ command: InternalCommand) { due.append(command) }
     mutating func appendContinuation(_ command: InternalCommand) { continuations.append(command) }
 
-    /// Puts an item that was taken out before all others.
+    /// Returns a dequeued item to the front.
     mutating func putBack(_ item: Item) { urgent.prepend(item) }
 
-    /// - Parameter takesBackground: whether what happens by itself may come now; else only what is urgent, and clients.
+    /// - Parameter takesBackground: false returns only urgent items and client commands.
     mutating func next(takesBackground: Bool = true) -> Item? {
         if isHeld { return urgent.removeFirst { $0.passesHold } }
         if let item = urgent.next() { return item }
@@ -74,7 +75,7 @@ struct CommandQueue {
         return nil
     }
 
-    /// Takes a client's request out.
+    /// Removes a client's request.
     mutating func remove(_ id: RequestID) -> SubmittedRequest? {
         if let request = waiting.removeFirst(where: { $0.request.id == id }) { return request }
         let item = urgent.removeFirst { if case .client(let request) = $0 { request.request.id == id } else { false } }
@@ -82,7 +83,7 @@ struct CommandQueue {
         return nil
     }
 
-    /// Takes all client commands out, and of the urgent others those that are not to stay.
+    /// Removes all client commands, and the urgent internal commands for which `stays` is false.
     mutating func removeClients(keeping stays: (InternalCommand) -> Bool = { _ in true }) -> [SubmittedRequest] {
         var clients = waiting.removeAll()
         for item in urgent.removeAll() {
@@ -94,8 +95,8 @@ struct CommandQueue {
         return clients
     }
 
-    /// Takes all client commands out. What follows from the state goes, too: it is found again; and so is what was to
-    /// be quarantined, if that is still so.
+    /// Removes all client commands. Also drops the commands derived from the state and pending quarantines, which are
+    /// found again if they still apply.
     mutating func removeAllClients() -> [SubmittedRequest] {
         _ = due.removeAll()
         _ = continuations.removeAll()
@@ -103,7 +104,7 @@ struct CommandQueue {
     }
 }
 
-/// A list that is taken from at its head.
+/// A FIFO queue backed by an array.
 private struct HeadedList<Item> {
     private var items: [Item] = []
     private var head = 0
@@ -151,18 +152,17 @@ private struct HeadedList<Item> {
     }
 }
 
-/// Requests that came away empty-handed and wait for something of their topics, oldest first for each name.
+/// Long polls that found nothing and wait for one of their topics, oldest first for each name.
 struct ParkedRequests {
     struct Entry {
         var request: SubmittedRequest
         var topics: [Topic]
         var until: WallTime
-        /// What it is told if nothing comes.
+        /// The response at the deadline.
         var answer: Answer
         /// For a watch, the node that has sent it.
         let watcher: NodeID?
-        /// A watch that has found something and lets another node go first: nothing wakes it, and at `until` it looks
-        /// again.
+        /// A watch that has found work but lets another node go first. Nothing wakes it, and it retries at `until`.
         let isPostponed: Bool
 
         init(_ request: SubmittedRequest, until: WallTime, answer: Answer, isPostponed: Bool = false) {
@@ -188,7 +188,7 @@ struct ParkedRequests {
         if entry.watcher != nil { watchCount += 1 }
     }
 
-    /// Takes out the watches for this: that of the node `first`, then the oldest.
+    /// Removes and returns the watches for a topic: that of the node `first`, then oldest first.
     mutating func wakeWatches(_ topic: Topic, first: NodeID) -> [SubmittedRequest] {
         func isWoken(_ entry: Entry) -> Bool {
             entry.watcher != nil && !entry.isPostponed && entry.topics.contains(topic)
@@ -201,12 +201,12 @@ struct ParkedRequests {
         return (woken.filter { $0.watcher == first } + woken.filter { $0.watcher != first }).map(\.request)
     }
 
-    /// Takes out the one that has waited longest for something of this, and would take it.
+    /// Removes and returns the oldest request, other than a watch, that waits for a topic.
     mutating func wake(_ topic: Topic) -> SubmittedRequest? {
         guard var list = entries[topic.name],
             let position = list.firstIndex(where: { $0.watcher == nil && $0.topics.contains(topic) })
         else { return nil }
-        // Taken out before the list is changed, so that it is not copied.
+        // Remove the list before changing it, to avoid a copy on write.
         entries[topic.name] = nil
         let found = list.remove(at: position)
         if !list.isEmpty { entries[topic.name] = list }
@@ -214,7 +214,7 @@ struct ParkedRequests {
         return found.request
     }
 
-    /// Takes out those whose time is over, in the order of their ids.
+    /// Removes and returns the expired requests, in the order of their ids.
     mutating func expire(now: WallTime) -> [Entry] { removeAll { $0.until <= now } }
 
     mutating func remove(_ id: RequestID) { _ = removeAll { $0.id == id } }

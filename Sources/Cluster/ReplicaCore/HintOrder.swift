@@ -1,7 +1,7 @@
 import Identifiers
 import StateMachine
 
-/// What a watch looks out for: two that have the same find the same.
+/// What a watch waits for. Watches with equal subjects find the same work.
 struct WatchSubject: Hashable, Sendable {
     let topics: [Topic]
     let requester: Requester
@@ -12,19 +12,19 @@ struct WatchSubject: Hashable, Sendable {
     }
 }
 
-/// Which node a leader tells that there is work, when several watch for it. Were all told at once, all would send a
-/// worker for the same job. So the node that was told last has a head start, and the leader's own node, whose requests
-/// need not be forwarded, never waits (`docs/internals/groups.md`).
+/// Staggers a leader's hints when several nodes watch for the same work. If all were notified at once, all would send a
+/// worker for the same job. So the last notified node has a head start, and the leader's own node, whose requests are
+/// not forwarded, never waits (`docs/internals/groups.md`).
 struct HintOrder {
-    /// In milliseconds. So long a job may wait for a node that does not come, while another has a worker for it.
+    /// In milliseconds. The longest that a job waits for one node while another has a worker for it.
     static let headStart: Int64 = 50
 
     private var told: [WatchSubject: (node: NodeID, until: WallTime)] = [:]
     private var nextSweep = WallTime.min
 
-    /// A command has found something.
+    /// Called when a command has found work.
     ///
-    /// - Returns: when it is to look again instead of being answered; nil for now, and for all that is no watch.
+    /// - Returns: when to retry it instead of responding; nil to respond now, and for commands other than watches.
     mutating func postponement(of command: Command, leader: NodeID, now: WallTime) -> WallTime? {
         guard let node = command.content.watcher else { return nil }
         let subject = WatchSubject(command)

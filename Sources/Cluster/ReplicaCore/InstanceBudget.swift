@@ -1,12 +1,12 @@
-/// What an instance may do by itself, as an operator sets it: in steps, and in what counts as steps (`WorkBudget`).
+/// The operator's limits on an instance's background work, in the units of `WorkBudget`.
 package struct InstanceBudget: Hashable, Sendable {
     package static let burstBounds: ClosedRange<Int64> = 100...1_000_000
     package static let perSecondBounds: ClosedRange<Int64> = 1...100_000
     package static let totalBounds: ClosedRange<Int64> = 100...1_000_000_000
 
-    /// Steps at once, before it has to rest.
+    /// The steps that it may take before it is throttled.
     package let burst: Int64
-    /// Steps a second that it goes on with then.
+    /// The steps a second while it is throttled.
     package let perSecond: Int64
     /// Steps without ever waiting, after which it is stopped with an incident.
     package let total: Int64
@@ -19,7 +19,7 @@ package struct InstanceBudget: Hashable, Sendable {
         total = limits.instanceWorkInAll
     }
 
-    /// Nil for what is out of bounds, or a budget that is used up before there is any rest.
+    /// Returns nil if a value is out of range, or if `total` is less than `burst`.
     package init?(burst: Int64, perSecond: Int64, total: Int64) {
         guard InstanceBudget.burstBounds.contains(burst), InstanceBudget.perSecondBounds.contains(perSecond),
             InstanceBudget.totalBounds.contains(total), total >= burst

@@ -3,13 +3,13 @@ package import RaftCore
 import Records
 package import StateMachine
 
-/// The members of a group as of an applied index, with where each is reached. Stored with that index, so that a
-/// restarted replica knows whom it belongs to (`docs/internals/raft.md`, contract 4).
+/// The members of a group as of an applied index, with their addresses. Stored with that index, so that a restarted
+/// replica knows its members (`docs/internals/raft.md`, contract 4).
 ///
 /// Stored form: version, auto-leave, four lists of node ids, then the addresses as pairs of node id and text.
 package struct Membership: Hashable, Sendable {
     package static let version: UInt8 = 1
-    /// More members than this in one list are taken for damage.
+    /// A longer list of members is treated as damage.
     package static let memberLimit = 64
     package static let addressByteLimit = 256
 
@@ -17,7 +17,7 @@ package struct Membership: Hashable, Sendable {
     /// Sorted by node.
     package private(set) var addresses: [Address]
 
-    /// Where a node is reached by other nodes: `host:port`.
+    /// A node's advertised address, as `host:port`.
     package struct Address: Hashable, Sendable {
         package var node: NodeID
         package var text: String
@@ -35,7 +35,7 @@ package struct Membership: Hashable, Sendable {
 
     package func address(of node: NodeID) -> String? { addresses.first { $0.node == node }?.text }
 
-    /// Takes over the members after a change; a node that is gone is forgotten, a new one comes with its address.
+    /// Applies a configuration change: drops the addresses of removed nodes, and adds that of a new node.
     package mutating func adopt(_ configuration: ClusterConfiguration, _ change: ConfigurationChange?) {
         self.configuration = configuration
         if let change, !change.context.isEmpty, change.context.count <= Membership.addressByteLimit {
@@ -67,7 +67,7 @@ package struct Membership: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// - Throws: `DecodingFailure`. No bytes at all are a group without members: one that waits for a snapshot.
+    /// - Throws: `DecodingFailure`. Empty input is a group without members, which waits for a snapshot.
     package init(decoding bytes: [UInt8]) throws {
         self.init()
         guard !bytes.isEmpty else { return }
@@ -109,7 +109,7 @@ package struct Membership: Hashable, Sendable {
 
 /// A change of the members that an operator asks for.
 package enum MemberChange: Hashable, Sendable {
-    /// A node that receives everything and has no vote. Every node begins as one.
+    /// Adds a node that receives the log but has no vote. Every added node starts as one.
     case addLearner(NodeID, address: String)
     /// Gives a learner its vote.
     case promote(NodeID)
@@ -131,7 +131,7 @@ package enum MemberChange: Hashable, Sendable {
     }
 }
 
-/// How a group begins: every founder has, without having received it, a state that names the founders as of index 1.
+/// How a group starts: every founder creates the same state locally, which names the founders as of index 1.
 package enum Founding {
     package static let index = LogIndex(1)
     package static let term = Term(1)

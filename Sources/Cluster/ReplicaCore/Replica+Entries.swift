@@ -12,7 +12,7 @@ struct CommittedEntry {
     /// Whether it counts as empty, because a majority could not apply it.
     var isVoid = false
 
-    /// Whether it asks for what the state comes to here.
+    /// Whether it is a check entry, at which members report their digests.
     var isCheck: Bool {
         guard entry.kind == .normal, MarkerEntry.isMarker(entry.payload) else { return false }
         if case .check = try? MarkerEntry(decoding: entry.payload) { return true }
@@ -22,13 +22,13 @@ struct CommittedEntry {
 
 /// How committed entries reach the state.
 extension Replica {
-    /// What entries lead to beside their effects in the state.
+    /// The effects of applying entries, other than changes to the state.
     private struct ApplyEffects {
         var notices: [MachineNotice] = []
         var checks: [StateCheck] = []
     }
 
-    /// Undoes open batches. Their entries may be committed all the same: clients are answered once that is known.
+    /// Rolls back the open batches. Their entries may still commit, so clients are answered once that is known.
     func dropOpenBatches() throws {
         guard hasOpenBatch else { return }
         detachOpenBatches()
@@ -36,10 +36,10 @@ extension Replica {
         try showWhatWaited()
     }
 
-    /// Puts open batches with those whose fate is open; their effects are still in the state.
+    /// Turns the open batches into orphans. Their effects are still in the state.
     func detachOpenBatches() {
         for var batch in openBatches {
-            // They were found to wait for something, which nobody needs to know of.
+            // Parked requests changed nothing, so they can be redirected at once.
             let parked = Set(batch.outcome.parked.map(\.id))
             for id in batch.taken where parked.contains(id) {
                 answer(id, .misdirected(reason: "this node no longer leads group \(group)"))
@@ -52,15 +52,15 @@ extension Replica {
         openBatches = []
     }
 
-    /// Does what had to wait for open batches.
+    /// Does the work that was deferred while batches were open.
     private func showWhatWaited() throws {
         guard !hasOpenBatch, damage == nil else { return }
         if areQuarantinesDue { try showQuarantines() }
     }
 
-    /// Tells the clients of a batch that was proposed before leadership was lost, now that the entry at its place is
-    /// committed: it is the batch's own, or another leader's and then the batch surely never counts. Neither does one
-    /// of an earlier term that would come after it.
+    /// Answers the clients of orphaned batches, whose entries were proposed before leadership was lost. A batch is
+    /// decided once an entry at its index is committed: either its own, or another leader's, in which case it never
+    /// commits. Nor does a later batch of an earlier term.
     func resolveOrphans(by entry: EntryID) {
         guard !orphans.isEmpty else { return }
         func isDecided(_ batch: OpenBatch) -> Bool {
@@ -92,7 +92,7 @@ extension Replica {
         orphans.removeAll(where: isDecided)
     }
 
-    /// Nobody will learn any more what became of the batches.
+    /// Answers the clients of orphaned batches whose outcome will never be known here.
     func abandonOrphans() {
         for batch in orphans {
             for id in batch.taken {
@@ -118,7 +118,7 @@ extension Replica {
                 foreign.append(CommittedEntry(entry: entry, membership: changeMembers(entry)))
             }
         }
-        // Only now: a check may show the state to be wrong, which ends all open batches.
+        // Only now, because a check may find the state wrong, which ends all open batches.
         for check in checks where damage == nil { note(check) }
         try showWhatWaited()
         guard !foreign.isEmpty else { return }
@@ -127,20 +127,20 @@ extension Replica {
         if waitingEntries.isEmpty { try applyForeign(foreign) } else { waitingEntries += foreign }
     }
 
-    /// Whether committed entries wait for space in the state, or what they did waits for space on the disk.
+    /// Whether committed entries wait for memory in the state, or their changes wait for disk space.
     var isStalled: Bool { !waitingEntries.isEmpty || unsaved.isStuck }
 
-    /// Those of the waiting entries that come before one that cannot be applied.
+    /// The waiting entries before the first that cannot be applied.
     var appliableEntries: [CommittedEntry] {
         guard let block else { return waitingEntries }
         return Array(waitingEntries.prefix { $0.entry.index < block.index })
     }
 
-    /// Applies what had no space before.
+    /// Applies the entries that were waiting for space.
     func retryStalled() throws {
         let entries = appliableEntries
         guard !entries.isEmpty, time >= retryTime, damage == nil else { return }
-        // What is in memory goes first: it may be that there is no room beside it.
+        // Save first, since the unsaved rows may be what leaves no space.
         if unsaved.saveTime != nil { try save() }
         guard !unsaved.isStuck, damage == nil else { return }
         waitingEntries.removeFirst(entries.count)
@@ -170,7 +170,7 @@ extension Replica {
         releaseReads()
     }
 
-    /// Keeps the next due time early enough. What is no longer due leaves it as it is: then nothing is found.
+    /// Moves the next due time earlier if needed. It is never moved later: a stale time just finds nothing.
     private func noteDue(_ events: EventSummary) {
         guard let due = events.due(isAnyWorkResting: budget.isAnyResting) else { return }
         switch nextDue {
@@ -182,8 +182,8 @@ extension Replica {
 
     func countFault() { statistics.faults += 1 }
 
-    /// Applies entries. Where the state is to be shown, it is saved right behind a check entry, so that what is seen
-    /// has the effects of all entries up to that one and of no other.
+    /// Applies entries. If a comparison wants the state, saves it right after a check entry, so that it shows exactly
+    /// the entries up to that one.
     func applyForeign(_ entries: [CommittedEntry]) throws {
         guard isShowWanted, waitingEntries.isEmpty, let place = entries.firstIndex(where: \.isCheck) else {
             return try applyAll(entries)
@@ -196,13 +196,13 @@ extension Replica {
         if waitingEntries.isEmpty, block == nil { try applyForeign(rest) } else { waitingEntries += rest }
     }
 
-    /// With a wrong state these are never applied here, but they count all the same.
+    /// Skips entries because the state is damaged. They still count as applied.
     private func passOver(_ entries: [CommittedEntry]) {
         coverDamage(entries)
         for committed in entries { noteApplied(committed) }
     }
 
-    /// The core takes these entries for applied: a state in place of a wrong one must have them.
+    /// Raft considers these entries applied, so a replacement state must include them.
     private func coverDamage(_ entries: [CommittedEntry]) {
         guard var damage, let last = entries.last else { return }
         damage.floor = max(damage.floor, last.entry.index)
@@ -216,7 +216,7 @@ extension Replica {
         showState(index)
     }
 
-    /// Applies entries up to the first that cannot be.
+    /// Applies entries up to the first that fails.
     private func applyAll(_ entries: [CommittedEntry]) throws {
         var news = ApplyEffects()
         var count = 0
@@ -225,9 +225,9 @@ extension Replica {
             while count < entries.count {
                 if entries[count].entry.index > position.appliedIndex { try applyForeign(entries[count], &news) }
                 count += 1
-                // Whoever has much to make up for does not keep all of it in memory.
+                // Save while catching up, to bound memory.
                 if state.needsSaving, !unsaved.isStuck {
-                    // Who is alone does so only as it starts. Others do not wait: they take no more (`applyQueued`).
+                    // A single server gets here only at start, and waits. Others stop taking entries (`applyQueued`).
                     if isAlone { try endSave() }
                     if damage == nil, !unsaved.isStuck, !unsaved.isUnderWay { try beginSave() }
                 }
@@ -243,27 +243,27 @@ extension Replica {
         if count > 0 { noteUnsaved() }
         if let failure { try wait(Array(entries[count...]), for: failure) }
         coverDamage(entries)
-        // With a wrong state the rest is never applied here, but it counts all the same.
+        // With a damaged state the remaining entries are skipped, but still count as applied.
         for committed in damage == nil ? Array(entries[..<count]) : entries { noteApplied(committed) }
-        // The rest is committed, too: its clients need not wait for it.
+        // The remaining entries are committed too, so their clients need not wait.
         if damage == nil { for committed in entries[count...] { resolveOrphans(by: committed.entry.id) } }
         guard damage == nil else { return }
         for check in news.checks { note(check) }
         guard damage == nil else { return }
         if let failure = failure as? InapplicableEntry { report(failure) }
         if !news.notices.isEmpty { try take(news.notices) }
-        // Who the members are is asked of the database.
+        // Save, because the members are read from the database.
         if entries[..<count].contains(where: { $0.membership != nil }) { try save() }
         releaseReads()
     }
 
-    /// Tells those who wait for what became of an entry.
+    /// Notifies the callers that wait for an entry's outcome.
     private func noteApplied(_ committed: CommittedEntry) {
         resolveOrphans(by: committed.entry.id)
         noteChange(committed)
     }
 
-    /// Keeps the entries that cannot be applied now: the first of them has failed.
+    /// Keeps entries for later, after the first of them has failed.
     private func wait(_ entries: [CommittedEntry], for failure: any Error) throws {
         switch failure {
         case let failure as any StorageFailure where failure.isOutOfSpace:
@@ -280,7 +280,7 @@ extension Replica {
         }
     }
 
-    /// Applies an entry as a whole, or fails.
+    /// Applies an entry atomically.
     private func applyForeign(_ committed: CommittedEntry, _ news: inout ApplyEffects) throws {
         let entry = committed.entry
         var (reached, counted, found) = (position, statistics, news)
@@ -324,7 +324,7 @@ extension Replica {
         }
     }
 
-    /// Lets out what a committed batch allows.
+    /// Releases the responses and effects of a committed batch.
     func release(_ outcome: BatchOutcome) throws {
         for (id, answer) in outcome.answers { self.answer(id, answer) }
         for (id, answer) in outcome.repeats { actions.append(.answerAgain(id, answer)) }

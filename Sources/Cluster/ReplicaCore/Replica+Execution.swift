@@ -5,9 +5,9 @@ import Records
 package import StateMachine
 
 extension Replica {
-    /// Executes what waits as one batch and proposes its events.
+    /// Executes the waiting commands as one batch and proposes its events.
     ///
-    /// - Returns: whether there is something new to look at.
+    /// - Returns: whether there is new work.
     func executeBatch() throws -> Bool {
         guard mayExecute else { return false }
         if !hasOpenBatch, proposeChange() || proposeCheck() != nil { return true }
@@ -36,14 +36,14 @@ extension Replica {
             stall(failure)
             return false
         } catch let failure as any StorageFailure where failure.isDamage || failure.isMisfit {
-            // What has to be read before anything can be executed meets it again at once.
+            // Back off, since the reads before any execution would hit the same error at once.
             if !hasBegun, isAlone { retryTime = time + 1_000 }
             try giveUp(batch, failure)
             return true
         }
     }
 
-    /// Whether commands may be executed now: by a leader whose state has everything that is in its log.
+    /// Whether commands may be executed now: only by a leader that has applied its whole log.
     var mayExecute: Bool {
         guard raft.role == .leader, !isExecutionHeld, time >= retryTime, damage == nil, block == nil,
             !unsaved.isStuck, !isSaveBehind, applyQueue.isEmpty, reached.appliedTerm == raft.term
@@ -54,12 +54,12 @@ extension Replica {
 
     var hasReady: Bool { withRaft { $0.hasReady } }
 
-    /// Looks at the core where it is. Properties that it computes would be read from a copy of all of it.
+    /// Accesses the Raft core in place. Reading its computed properties directly would copy all of it.
     @inline(__always)
     func withRaft<Value>(_ look: (inout RaftNode) -> Value) -> Value { look(&raft) }
 
-    /// As if the batch had never been tried: clients are told, everything else will be done again. What was answered
-    /// before is answered all the same: to call it not executed would be wrong.
+    /// Discards a batch: clients are refused, and internal commands run again later. A request that was executed
+    /// earlier gets an unknown outcome instead, since "not executed" would be wrong.
     private func refuse(_ batch: BatchInProgress, reason: String) {
         for id in batch.taken {
             let isKnown = batch.outcome.known.contains(id)
@@ -76,11 +76,11 @@ extension Replica {
         var events = EventSummary()
         var eventBytes: [UInt8] = []
         var outcome = BatchOutcome()
-        /// What was taken from the queue for it.
+        /// The items dequeued for it.
         var items: [CommandQueue.Item] = []
-        /// In units of `WorkBudget`, bytes apart, which have a limit of their own.
+        /// In units of `WorkBudget`, excluding bytes, which have their own limit.
         var work: Int64 = 0
-        /// Of this, what nobody asked for.
+        /// The part of `work` that no client requested.
         var backgroundWork: Int64 = 0
 
         mutating func note(_ result: ProcessingResult, bytes: Int) {
@@ -98,7 +98,7 @@ extension Replica {
         }
     }
 
-    /// The events of a command fit into no entry.
+    /// A command's events are too large for any entry.
     private struct OversizedEvents: Error {
         var byteCount: Int
         var description: String {
@@ -106,7 +106,7 @@ extension Replica {
         }
     }
 
-    /// The events of a command do not fit into this entry any more.
+    /// A command's events do not fit into the remainder of this entry.
     private struct BatchIsFull: Error {}
 
     private func execute(into batch: inout BatchInProgress) throws {
@@ -158,7 +158,7 @@ extension Replica {
             batch.outcome.rejections += 1
             batch.outcome.answers.append((request.id, .answered(.rejected(rejection))))
         } catch let rehearsal as Rehearsal {
-            // Nothing is left of it but the time that it took.
+            // A dry run leaves nothing behind, but its work counts.
             batch.work += Int64(rehearsal.work)
             batch.outcome.answers.append((request.id, .answered(rehearsal.answer)))
         } catch let failure as OversizedEvents {
@@ -171,7 +171,7 @@ extension Replica {
         }
     }
 
-    /// Whether a request is to be executed. Else it was before, or may not be, and what is to be said of that is noted.
+    /// Whether to execute a request. Otherwise it is a duplicate or is refused, and its response is added to the batch.
     private func isNew(_ request: RequestedCommand, into batch: inout BatchInProgress) throws -> Bool {
         switch try machine.repetition(of: request, state: state, now: batch.position.time) {
         case .none: break
@@ -206,7 +206,7 @@ extension Replica {
             if let last = command.content.refused(because: rejection.reason) {
                 return queue.appendUrgent(.scheduled(last))
             }
-            // Its instance may not run now; it is looked at again when that changes.
+            // Its instance may not run now. It is retried when that changes.
             suspend(command)
             if command.content.mayBeRejected { return }
             note(
@@ -226,7 +226,7 @@ extension Replica {
         actions.append(.report(.fault(fault.description)))
     }
 
-    /// Executes one input; on any error the state is as before it.
+    /// Executes one input. Any error leaves the state unchanged.
     private func process(
         _ input: MachineInput,
         into batch: inout BatchInProgress
@@ -255,7 +255,7 @@ extension Replica {
             batch.note(result, bytes: writer.bytes.count)
             return result
         } catch let failure as any StorageFailure {
-            // The whole batch will be taken back.
+            // The whole batch will be rolled back.
             throw failure
         } catch {
             try state.rollBackToSavepoint()
@@ -264,10 +264,10 @@ extension Replica {
         }
     }
 
-    /// - Returns: whether there is something new to look at.
+    /// - Returns: whether there is new work.
     private func propose(_ batch: BatchInProgress) throws -> Bool {
         guard batch.events.count > 0 else {
-            // Nothing was decided that others must know. What was answered may rest on open batches.
+            // There is nothing to replicate, but the responses may depend on open batches.
             try state.rollback(to: openBatches.count)
             if let last = openBatches.indices.last {
                 openBatches[last].outcome.add(batch.outcome)
@@ -319,7 +319,7 @@ extension Replica {
         isUpkeepDue = true
     }
 
-    /// What a leader sees to now and then, between batches.
+    /// A leader's periodic housekeeping, between batches.
     private func upkeep() throws {
         isUpkeepDue = false
         try sendToGroups()
@@ -334,10 +334,10 @@ extension Replica {
         queue.appendUrgent(.scheduled(.forgetRequests(lane, through: limit)))
     }
 
-    /// Hands over what other groups have not acknowledged. That may rest on open batches, and then leaves when the
-    /// newest of them is committed.
+    /// Resends the transfers that other groups have not acknowledged. If batches are open, the transfers may depend on
+    /// them, and are sent once the newest is committed.
     func sendToGroups() throws {
-        // What waits there was read behind everything that is committed.
+        // Transfers waiting in an open batch already cover everything committed.
         guard openBatches.allSatisfy({ $0.outgoing.isEmpty }) else { return }
         let mark = ExecutionMark.sending(from: group)
         sleep.hasOutgoing = false
@@ -355,7 +355,7 @@ extension Replica {
 }
 
 extension ExecutionMark {
-    /// The upkeep that sends again what other groups have not acknowledged.
+    /// The mark for resending unacknowledged transfers.
     package static func sending(from group: GroupID) -> ExecutionMark {
         ExecutionMark(kind: .upkeep, id: Int64(group.rawValue), name: "sending again to other groups")
     }

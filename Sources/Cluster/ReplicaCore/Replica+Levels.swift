@@ -2,10 +2,10 @@ package import Identifiers
 import RaftCore
 package import StateMachine
 
-/// Which feature level members said they support, and when. What was said long ago does not count: a member may run an
-/// older version by now.
+/// The feature level that each member has reported, and when. Reports expire, because a member may have been
+/// downgraded.
 struct LevelReports {
-    /// For how many ticks a word counts.
+    /// The number of ticks for which a report is valid.
     static let patience = 60
 
     private struct Report {
@@ -26,13 +26,13 @@ struct LevelReports {
         reports.first { $0.node == node && tick - $0.tick <= LevelReports.patience }?.level
     }
 
-    /// What all members support; nil while one of them has not said so.
+    /// The highest level that all members support; nil until all have reported.
     func common(to members: [NodeID], tick: Int) -> FeatureLevel? {
         let levels = members.compactMap { level(of: $0, tick: tick) }
         return levels.count == members.count ? levels.min() : nil
     }
 
-    /// Members that have not said that they support more than a level.
+    /// The members that have not reported support for a higher level.
     func holders(of level: FeatureLevel, among members: [NodeID], tick: Int) -> [NodeID] {
         members.filter { self.level(of: $0, tick: tick).map { $0 <= level } ?? true }.sorted()
     }
@@ -44,10 +44,10 @@ extension Replica {
     /// In ticks.
     private static var levelInterval: Int { 20 }
 
-    /// Up to which level this program knows all declarations.
+    /// The highest level that this binary supports.
     package var supportedLevel: FeatureLevel { machine.catalogue.featureLevel }
 
-    /// Which members keep the cluster from a level that this program supports, as far as this one has heard.
+    /// The members known to hold the cluster below the level that this binary supports.
     package var levelHolders: [NodeID] {
         guard supportedLevel > featureLevel, group == GroupMachine.clusterGroup else { return [] }
         return levels.holders(of: featureLevel, among: raft.members.allMembers, tick: levelTick)
@@ -58,7 +58,7 @@ extension Replica {
         levelTick += 1
         guard supportedLevel > featureLevel, damage == nil else { return }
         if group == GroupMachine.clusterGroup {
-            // A single server has nobody to wait for, and refuses what is new until then.
+            // A single server has nobody to wait for, and refuses new features until the level is raised.
             guard levelTick % Self.levelInterval == 0 || raft.members.allMembers.count == 1 else { return }
             levels.note(supportedLevel, of: raft.id, tick: levelTick)
             let index = position.appliedIndex

@@ -1,22 +1,21 @@
 import Identifiers
 import RaftCore
 
-/// What the log says beyond the entries that are applied.
+/// What the log contains beyond the applied entries.
 struct Lookahead {
-    /// The members as of `scanned`: those whose word counts now, and who can be asked for a state.
+    /// The members as of `scanned`: their reports count, and they can be asked for a state.
     var membership: Membership
-    /// Up to here the log was read.
+    /// The last entry read.
     var scanned: LogIndex
 }
 
-/// A replica that can apply nothing, because an entry does not fit its state or because the state is damaged, still
-/// reads what is committed: whether an entry was decided to be void, and who the members are by now. Otherwise it would
-/// wait for the word of members that are long gone, and would not listen to those that have taken their place.
+/// A replica that cannot apply entries, because one fails or its state is damaged, still reads the committed log for
+/// voided entries and membership changes. Otherwise it would wait for removed members and ignore their replacements.
 extension Replica {
-    /// The members, as far as this replica can know.
+    /// The newest members known to this replica.
     package var latestMembership: Membership { lookahead?.membership ?? membership }
 
-    /// Reads on in the log while nothing can be applied.
+    /// Reads ahead in the log while nothing can be applied.
     func lookAhead() throws {
         while var ahead = lookahead, ahead.scanned < raft.commitIndex {
             guard let entries = raft.committedEntries(from: ahead.scanned.next, maxBytes: 1 << 20),
@@ -32,7 +31,7 @@ extension Replica {
     }
 
     private func follow(_ entry: LogEntry, in membership: inout Membership) {
-        // Changes up to there have been followed already, or came with a state.
+        // Earlier changes were already applied, or came with a snapshot.
         guard entry.index > raft.membersIndex,
             let configuration = try? raft.members(membership.configuration, after: entry)
         else { return }

@@ -55,8 +55,8 @@ extension Replica {
         return false
     }
 
-    /// A single server has no address for other nodes. Once it is open to them it adds itself with one, and keeps its
-    /// vote.
+    /// A single server has no address for other nodes. When it opens as a cluster, it adds itself with one and stays a
+    /// voter.
     private func firstAddress(in change: MemberChange) -> ConfigurationChange? {
         guard case .addLearner(raft.id, let address) = change, isAlone, membership.address(of: raft.id) == nil else {
             return nil
@@ -76,15 +76,15 @@ extension Replica {
         }
     }
 
-    /// Whether something was heard of a member lately. What the core notes is forgotten with every check of the quorum,
-    /// so a moment of silence means nothing.
+    /// Whether a member was heard from recently. Raft resets its own flag at every quorum check, so that alone is not
+    /// enough.
     private func isAlive(_ node: NodeID) -> Bool {
         if node == raft.id { return true }
         if let ticks = silentTicks[node] { return ticks < raft.configuration.electionTicks }
         return raft.status.peers.contains { $0.id == node && $0.isRecentlyActive }
     }
 
-    /// Why a change is not made although the rules allow it; nil when it may be.
+    /// The reason for refusing a change that Raft would allow; nil if there is none.
     private func objection(to change: MemberChange) -> RequestOutcome? {
         let promoted: NodeID
         switch change {
@@ -124,7 +124,7 @@ extension Replica {
         return nil
     }
 
-    /// Follows a committed change of members.
+    /// Applies a committed change of members.
     ///
     /// - Returns: the members after it; nil when the entry changes none.
     func changeMembers(_ entry: LogEntry) -> Membership? {
@@ -134,12 +134,12 @@ extension Replica {
             membership.adopt(configuration, try? ConfigurationChange(of: entry))
             return membership
         } catch {
-            // It cannot be made, on no member alike; or the state has it already.
+            // Either it is invalid, on all members alike, or the state already has it.
             return nil
         }
     }
 
-    /// Once an entry is in the state: tells the host of new members, and the operator who asked for them.
+    /// Notifies the host of new members, and answers the operator, once the entry is applied.
     func noteChange(_ committed: CommittedEntry) {
         if let membership = committed.membership { actions.append(.membersChanged(membership)) }
         guard var change = openChange else { return }
@@ -175,7 +175,7 @@ extension Replica {
 
     // MARK: Leadership
 
-    /// Hands leadership to a voter; nil is the one whose log is furthest.
+    /// Transfers leadership to a voter; nil picks the one with the longest log.
     func transferLeadership(to node: NodeID?) {
         if let target = node ?? bestSuccessor { raft.transferLeadership(to: target) }
     }
@@ -188,34 +188,35 @@ extension Replica {
         return peers.max { ($0.match, $1.id) < ($1.match, $0.id) }?.id
     }
 
-    /// A leader that may not lead hands over at once, or steps down if there is nobody to take it. Who has a wrong
-    /// state, or does not know the events of a newer version, stands only when nobody else can win, to hand over what
-    /// only its log has.
+    /// A leader that may not lead transfers leadership at once, or steps down if there is no successor. A replica with
+    /// a wrong state, or with events of a newer version, campaigns only if no other can win, to pass on the entries
+    /// that only its log has.
     func settleRightToLead() {
         let may = hostLetsLead && damage == nil && !(block?.isUnknown ?? false)
-        // Whoever is alone has nobody to leave it to.
+        // A single server has no successor.
         guard may || !isAlone else { return }
-        // Who waits for a save could execute nothing. A leader stays: under overload the next would fare no better.
+        // A follower that waits for a save could execute nothing. A leader stays, since under overload the next would
+        // do no better.
         raft.setElectionPriority(may && !isHeldUpBySave ? .rank(0) : hostLetsLead ? .lastResort : .never)
         guard !may, raft.role == .leader else { return }
         if let successor = bestSuccessor { raft.transferLeadership(to: successor) } else { raft.stepDown() }
     }
 
-    /// A refused connection shows that a process is gone. If it led, nobody needs to wait for it to speak again: those
-    /// who saw the same do not stand by it either (`docs/internals/cluster.md`).
+    /// A refused connection shows that a process has exited. If it was the leader, there is no need to wait for the
+    /// election time-out, and the other followers that noticed will not defend it (`docs/internals/cluster.md`).
     func notePeerDied(_ node: NodeID, random: UInt64) {
         raft.reportUnreachable(node)
         guard raft.role != .leader, raft.leader == node else { return }
         raft.forgetLeader()
-        // Others come first.
+        // Let healthier members campaign first.
         guard damage == nil, !isHeldUpBySave else { return }
         campaignDelay = electionTurn(without: node, random: random)
         campaignTime = time + campaignDelay
         campaignsLeft = 4
     }
 
-    /// All survivors notice at the same moment. Each waits for its turn, so that the first has its votes before the
-    /// second asks for any; in milliseconds.
+    /// The delay before campaigning, in milliseconds. All survivors notice at the same moment, so they are staggered:
+    /// the first has its votes before the second asks.
     private func electionTurn(without dead: NodeID, random: UInt64) -> Int64 {
         let voters = latestMembership.configuration.allVoters.filter { $0 != dead }
         let turn = voters.firstIndex(of: raft.id) ?? voters.count
@@ -229,8 +230,7 @@ extension Replica {
         } else if time >= due {
             raft.campaign()
             campaignsLeft -= 1
-            // If the votes are split, the next round comes long before the time-out; the nodes' delays differ, so that
-            // it is not split again.
+            // After a split vote, retry long before the time-out. The nodes' delays differ, so it is not split again.
             campaignTime = campaignsLeft > 0 ? time + 4 * campaignDelay : nil
         }
     }
@@ -265,7 +265,7 @@ extension Replica {
         waitingReads.contains { ReadSource(of: $0.request) == .saved && $0.index <= position.appliedIndex }
     }
 
-    /// Lets those read whose index has been reached: by the database, or by the rows in memory.
+    /// Releases the reads whose index has been reached, by the database or by the rows in memory.
     func releaseReads() {
         guard !waitingReads.isEmpty else { return }
         let (applied, saved) = (position.appliedIndex, state.position.appliedIndex)

@@ -2,17 +2,17 @@ import Identifiers
 import RaftCore
 import StateMachine
 
-/// Several batches may be on their way to the other members at the same time: where that takes long, commands do not
-/// wait for those before them. They commit in order; losing leadership takes all of them back, from the newest on.
+/// Pipelining: several batches may be replicating at once, so that commands do not wait for earlier ones on a slow
+/// network. They commit in order. Losing leadership rolls all of them back, newest first.
 extension Replica {
-    /// Whether a batch may be executed as far as open ones are concerned.
+    /// Whether the open batches allow another one now.
     var mayOpenBatch: Bool {
         guard let last = openBatches.last else { return true }
         guard mayOpenNext else { return false }
         return queue.clientCount >= limits.commandsPerBatch || time >= last.time + limits.openBatchMilliseconds
     }
 
-    /// When a batch may be executed beside open ones; nil when that depends on an input, or is so already.
+    /// When another batch may be opened; nil if that depends on an input, or is already allowed.
     var nextBatchTime: WallTime? {
         guard let last = openBatches.last, mayOpenNext else { return nil }
         let next = last.time + limits.openBatchMilliseconds
@@ -30,14 +30,14 @@ extension Replica {
             || openChange == nil && !waitingChanges.isEmpty || poisons.contains { !$0.isQueued }
     }
 
-    /// A state that is to be shown is saved right behind the check entry, so nothing may be open there. And the driver
-    /// publishes what group 0 knows only while no batch is open: its checks see to it that this happens under load.
+    /// A state to be compared is saved right after the check entry, so no batch may be open there. And the driver
+    /// publishes group 0's state only while no batch is open, which its checks guarantee under load.
     private var mayCheckBetweenBatches: Bool {
         !isShowWanted && !isCheckWanted && group != GroupMachine.clusterGroup
     }
 
-    /// Has the states compared without holding up any batch: the check entry is open like a batch without events. The
-    /// digest is taken now, and told once the entry is committed.
+    /// Compares the states without stalling the pipeline: the check entry is open like a batch without events. The
+    /// digest is taken now, and reported once the entry is committed.
     ///
     /// - Returns: whether something was proposed.
     func openCheck() throws -> Bool {
@@ -54,7 +54,7 @@ extension Replica {
                 byteCount: 0,
                 outcome: BatchOutcome(),
                 taken: [],
-                // Commands that wait do not wait any longer for it.
+                // Keep the previous batch's time, so that the check does not delay waiting commands.
                 time: last.time,
                 check: StateCheck(index: entry.index, digest: state.digest, members: raft.members)
             )

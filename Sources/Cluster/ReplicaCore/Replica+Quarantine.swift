@@ -1,16 +1,15 @@
 import RaftCore
 import StateMachine
 
-/// How something is kept from being executed again and again: what failed by a fault of ours, what ended processes, and
-/// what would never end.
+/// Quarantine: stops the repeated execution of items that hit an internal error, crash the process or never end.
 extension Replica {
-    /// What ended processes is kept from being executed again, before anything else is.
+    /// Queues the quarantine of items that crashed a process, ahead of everything else.
     func queuePoisons() throws {
         guard poisons.contains(where: { !$0.isQueued }) else { return }
         var settled: [ExecutionMark] = []
         for position in poisons.indices where !poisons[position].isQueued {
             let poison = poisons[position]
-            // Without a command it is gone, or put aside.
+            // No command means that the item is gone or already quarantined.
             guard let command = try machine.quarantine(poison.mark, reason: poison.reason, in: state) else {
                 settled.append(poison.mark)
                 continue
@@ -27,7 +26,7 @@ extension Replica {
         actions.append(.settled(mark))
     }
 
-    /// What cannot be executed is not tried again and again; its instance shows an incident.
+    /// Quarantines a command that cannot be executed. Its instance shows an incident.
     func quarantine(_ command: InternalCommand, _ fault: ExecutionFault) throws {
         note(fault)
         suspend(command)
@@ -40,9 +39,8 @@ extension Replica {
         if let suspended = command.content.suspended { self.suspended.insert(suspended) }
     }
 
-    /// Committed events changed what is quarantined: what was put aside may be tried again, and everybody who counts
-    /// crashes is told. Or they raised the feature level. Not before they are committed, since a rollback would not
-    /// bring any of it back.
+    /// Handles committed changes to quarantines and to the feature level: retries suspended commands and clears crash
+    /// marks. Must wait for the commit, since a rollback could not undo these effects.
     func take(_ notices: [MachineNotice]) throws {
         var isChanged = false
         for notice in notices {

@@ -3,42 +3,41 @@ import Outcomes
 import RaftCore
 package import StateMachine
 
-/// What the state has in memory alone.
+/// Tracks the state's changes that are only in memory.
 struct Unsaved {
-    /// When it is to be saved; nil when there is nothing.
+    /// When to save them; nil if there are none.
     var saveTime: WallTime?
-    /// Since when there is something.
+    /// The time of the oldest unsaved change.
     var since = WallTime.min
     /// When the last save began.
     var lastSave = WallTime.min
     /// Whether the last attempt found no space.
     var isStuck = false
-    /// How many finished instances leave with the save that is under way; nil when none is.
+    /// How many archived instances leave with the save in progress; nil if there is none.
     var leaving: Int?
-    /// Whether stored chains wait for that save.
+    /// Whether continuations wait for that save.
     var holdsChains = false
-    /// Since when the group waits for that save, because as much again is to be saved.
+    /// Since when the group has been blocked by that save, because the second layer of changes is full too.
     var behindSince: WallTime?
-    /// Changes rest in memory so many times as long as usual.
+    /// The factor for the interval between saves.
     var stretch: Int64 = 1
 
     var isUnderWay: Bool { leaving != nil }
 }
 
-/// When the state is saved. What counts is the log: it is durable first, and supplies what the state lacks after a
-/// crash. So changes rest in memory for many batches (`docs/internals/storage.md`): what came and went in between is
-/// never written, and no client waits for it. Who reads the database waits for a save (`releaseReads`). Another thread
-/// writes while this one goes on; nothing is executed only when there is as much again to be saved before that has
-/// ended.
+/// Decides when the state is saved. The log is the source of truth: it is durable first, and supplies what the state
+/// lacks after a crash. So changes stay in memory for many batches (`docs/internals/storage.md`). Short-lived rows are
+/// never written, and no command waits for a save; only readers of the database do (`releaseReads`). Another thread
+/// writes the save, and execution stops only if as many changes accumulate again before it ends.
 extension Replica {
-    /// There is something to be saved.
+    /// Schedules a save, unless one is scheduled.
     func noteUnsaved() {
         guard unsaved.saveTime == nil else { return }
         unsaved.since = time
         unsaved.saveTime = time + limits.saveMilliseconds * unsaved.stretch
     }
 
-    /// Lets changes rest in memory so many times as long as usual (`WritePace`). A save that is due is never put off.
+    /// Stretches the interval between saves (`WritePace`). A scheduled save is never postponed.
     package func stretchSaves(by factor: Int64) {
         if factor < unsaved.stretch, let due = unsaved.saveTime {
             unsaved.saveTime = min(due, unsaved.since + limits.saveMilliseconds * factor)
@@ -46,14 +45,14 @@ extension Replica {
         unsaved.stretch = factor
     }
 
-    /// Who reads without waiting is to see what is not much older than a second.
+    /// Brings the next save forward, so that stale reads lag by about a second at most.
     func hurryForReaders() {
         guard let due = unsaved.saveTime else { return }
         unsaved.saveTime = min(due, unsaved.since + limits.shownMilliseconds)
     }
 
-    /// These are in the history and may leave the state: at once if they are in memory alone, and else with a save.
-    /// Many do not wait for the next one that comes by itself.
+    /// Removes archived instances from the state: at once if they were never saved, and otherwise with a save. Many of
+    /// them bring the next save forward.
     func noteArchived(_ keys: [Key]) throws {
         let saved = try forgetEnded(keys)
         guard !saved.isEmpty else { return }
@@ -63,13 +62,13 @@ extension Replica {
         hurryArchiving()
     }
 
-    /// The history hands over no more until these are gone.
+    /// Saves soon, because the history archives no more until these instances are gone.
     private func hurryArchiving() {
         guard archived.count >= limits.archivedPerSave / 2, let due = unsaved.saveTime else { return }
         unsaved.saveTime = min(due, time + limits.archivingMilliseconds)
     }
 
-    /// Whether the state is to be saved now. While a batch is open nothing can be: its effects are in the state.
+    /// Whether to save now. Never while a batch is open, since its uncommitted effects are in the state.
     var isSaveDue: Bool { !hasOpenBatch && isSaveWanted }
 
     /// Whether the state is to be saved as soon as no batch is open.
@@ -78,7 +77,7 @@ extension Replica {
         return time >= due || state.needsSaving || hasReadToRelease && time >= nextSaveForReaders
     }
 
-    /// Readers share a save: instances that end before it need not be saved at all.
+    /// Readers share a save, because instances that end before it need not be saved at all.
     private var nextSaveForReaders: WallTime { unsaved.lastSave + limits.readMilliseconds }
 
     /// When a save is due by time.
@@ -90,18 +89,18 @@ extension Replica {
     /// Whether saving cannot keep up with what changes.
     var isSaveBehind: Bool { unsaved.isUnderWay && state.needsSaving }
 
-    /// Whether the group has waited for a save for so long that nobody else is to wait for it.
+    /// Whether a save has blocked the group for so long that commands are refused.
     var isHeldUpBySave: Bool { unsaved.behindSince.map { time >= $0 + limits.holdUpMilliseconds } ?? false }
 
-    /// What callers and operators are told of that; nil while it is not so.
+    /// The message for callers and operators; nil unless a save is blocking the group.
     package var holdUpReason: String? {
         guard isHeldUpBySave else { return nil }
         return "group \(group) waits until the disk has taken the changes that fill the memory; "
             + "try again a little later"
     }
 
-    /// Turns waiting commands away once a save has held them up for too long. Called after each step: ticks go on
-    /// while a save is under way.
+    /// Refuses waiting commands once a save has blocked them for too long. Called after each step; ticks continue
+    /// during a save.
     func reviewHoldUp() {
         unsaved.behindSince = isSaveBehind ? unsaved.behindSince ?? time : nil
         if let reason = holdUpReason {
@@ -112,13 +111,13 @@ extension Replica {
         settleRightToLead()
     }
 
-    /// Begins to save the state, which somebody else does.
+    /// Starts a save, which the driver runs.
     func beginSave() throws { if try freeze() { actions.append(.save) } }
 
-    /// Says what is to be saved, and lets finished instances leave along with it. Not replicated: where finished
-    /// instances are kept is each node's own affair.
+    /// Freezes the changes to be saved, including the removal of archived instances. That is not replicated: each node
+    /// archives at its own pace.
     ///
-    /// - Returns: whether that went well.
+    /// - Returns: whether it succeeded.
     private func freeze() throws -> Bool {
         try noteTrouble {
             let leaving = Array(archived.prefix(limits.archivedPerSave))
@@ -130,7 +129,7 @@ extension Replica {
         }
     }
 
-    /// Ends the save that is under way, and waits for it if need be.
+    /// Finishes the save in progress, waiting for it if necessary.
     func endSave() throws {
         guard let leaving = unsaved.leaving else { return }
         if exchange(&unsaved.holdsChains, with: false) { nextDue = .unknown }
@@ -147,14 +146,14 @@ extension Replica {
         releaseReads()
     }
 
-    /// Saves the state as it is now, and waits for that.
+    /// Saves the current state synchronously.
     func save() throws {
         try endSave()
         guard damage == nil, !unsaved.isStuck || time >= retryTime else { return }
         if try freeze() { try endSave() }
     }
 
-    /// - Returns: whether all went well.
+    /// - Returns: whether `body` succeeded.
     private func noteTrouble(_ body: () throws -> Void) throws -> Bool {
         do {
             try body()
@@ -167,7 +166,7 @@ extension Replica {
         return false
     }
 
-    /// There is no space for what the state has in memory. It stays there, and in the log, until there is.
+    /// Handles a save that found no disk space. The changes stay in memory and in the log until there is space.
     private func noteStuck(_ failure: any StorageFailure) {
         noteUnsaved()
         stall(failure, isNews: !unsaved.isStuck)
@@ -176,28 +175,28 @@ extension Replica {
         refuseAllForSpace()
     }
 
-    /// Nobody knows when there will be space.
+    /// Refuses all waiting clients, since the disk may stay full for long.
     func refuseAllForSpace() {
         for request in queue.removeAllClients() { answer(request.request.id, .refused(reason: refusal)) }
     }
 
-    /// Takes back what was executed beyond open batches.
+    /// Rolls back everything executed after the open batches.
     func undoUncommitted() throws {
         try state.rollback(to: openBatches.count)
         isMachineStale = true
         nextDue = .unknown
     }
 
-    /// Saves what can be before the replica is let go. Without this nothing is lost either.
+    /// Saves before the replica stops. This only shortens the next start.
     package func saveAtTheEnd() throws {
         guard damage == nil else { return }
         try dropOpenBatches()
         if unsaved.saveTime != nil || unsaved.isUnderWay { try save() }
     }
 
-    /// Takes the state that came with a snapshot in place of the present one, whose files the host closes.
+    /// Replaces the state with that of a snapshot. The host closes the old files.
     ///
-    /// - Throws: `UnsupportedFeatureLevel` for one whose level this program does not know, and failures of the storage.
+    /// - Throws: `UnsupportedFeatureLevel` if this binary does not support its level, and storage errors.
     package func install(_ installed: any TransactionalState) throws {
         detachOpenBatches()
         abandonOrphans()
@@ -211,10 +210,10 @@ extension Replica {
         releaseReads()
     }
 
-    /// Goes on with another state, and with what it says that entries it has already would have said. What the history
-    /// of the one before holds must not leave this one: its own history may not have it yet.
+    /// Switches to another state, and publishes its feature level and quarantines. Forgets the instances archived from
+    /// the old state, because the new history may not have them yet.
     ///
-    /// - Throws: `UnsupportedFeatureLevel` for one whose level this program does not know.
+    /// - Throws: `UnsupportedFeatureLevel` if this binary does not support its level.
     func adopt(_ installed: any TransactionalState) throws {
         featureLevel = try machine.featureLevel(of: installed)
         state = installed
@@ -229,7 +228,7 @@ extension Replica {
         actions.append(.quarantinesChanged(try installed.quarantines(limit: limits.shownQuarantines)))
     }
 
-    /// Brings the machine's memory up to the state.
+    /// Reloads the machine's caches from the state, if they are stale.
     func refreshMachine() throws {
         guard isMachineStale else { return }
         try machine.reload(from: state)

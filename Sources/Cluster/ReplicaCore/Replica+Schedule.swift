@@ -1,8 +1,7 @@
 import Identifiers
 import StateMachine
 
-/// What a leader does by itself: what is due by time, and chains that go on, within the budgets of those it is done
-/// for.
+/// A leader's background work: due timers and stored continuations, within their payers' budgets.
 extension Replica {
     func isSomethingDue(now: GroupTime) -> Bool {
         switch nextDue {
@@ -12,25 +11,25 @@ extension Replica {
         }
     }
 
-    /// Things whose time has come take turns with the clients, only so many at a time.
+    /// Queues a limited number of due items, which take turns with client commands.
     func queueDue(now: GroupTime) throws {
         guard isSomethingDue(now: now) else { return }
-        // Chains leave the last room to clients, who would otherwise wait for the save with them.
+        // Continuations leave the remaining memory to clients, who would otherwise wait for the save too.
         if unsaved.isUnderWay, state.needsSavingSoon { unsaved.holdsChains = true }
         if !queue.hasContinuations, !unsaved.holdsChains { try queueContinuations(now: now) }
         if !queue.hasDue {
             let limit = max(1, limits.duePerBatch / 2)
-            // What is suspended must not hide what is not.
+            // Suspended items must not crowd out the others.
             let most = limit + min(suspended.count, 1_000)
             for command in try machine.due(state, now: now, limit: most, endsLeases: now >= graceEnd)
             where suspended.isEmpty || !suspended.contains(command) { queue.appendDue(command) }
         }
         if queue.hasDue || queue.hasContinuations {
-            // There may be more, and something else may be due soon: it is asked again after these.
+            // There may be more, or something else may be due soon, so query again after these.
             nextDue = .unknown
             return
         }
-        // What is due but suspended is looked at again in a second; anything that is committed before that asks anew.
+        // Suspended due items are checked again in a second, or after the next commit.
         let restEnd = min(budget.nextRestEnd(now: now) ?? .max, nextTurnAhead > now ? nextTurnAhead : .max)
         nextDue = try machine.nextDueTime(state).map { .at($0 > now ? $0 : min(now + 1_000, restEnd)) } ?? .never
     }
@@ -38,19 +37,19 @@ extension Replica {
     private static var continuationPage: Int { 256 }
     private static var continuationPages: Int { 16 }
     private static var continuationsPerLook: Int { 16 }
-    /// Any further ones that are held back wait for their turn.
+    /// Further held-back continuations wait for their regular turn.
     private static var watchedContinuations: Int { 8 }
 
-    /// Has the next batch look for chains if workers have caught up with one. To look every time would ask every module
-    /// what is due, which is a twentieth of what a loop costs.
+    /// Makes the next batch scan for continuations if workers have caught up with one. Scanning every time would ask
+    /// every module what is due, which is a twentieth of a loop's cost.
     func noteCatchingUp() {
-        // The look itself deals with a state that cannot be read.
+        // The scan itself handles a state that cannot be read.
         guard heldBack.contains(where: { (try? machine.isAhead($0, in: state)) != true }) else { return }
         (heldBack, nextDue) = ([], .unknown)
     }
 
-    /// Looks for chains that may go on, from where the last look ended, one for each budget: so each payer comes in its
-    /// turn, however many there are and however many pieces one has.
+    /// Scans round-robin for continuations that may run, and queues at most one for each payer. Every payer thus gets
+    /// its turn, however many payers and continuations there are.
     private func queueContinuations(now: GroupTime) throws {
         let start = continuationCursor
         var hasWrapped = start == Key(0)
@@ -83,7 +82,7 @@ extension Replica {
         }
     }
 
-    /// Until when nothing is done for a payer. Whatever is being ended goes on to its end.
+    /// Until when a payer is throttled. One that is being cancelled is never throttled.
     private func restEnd(_ payer: Payer, now: GroupTime) throws -> GroupTime? {
         guard budget.isAnyResting, let end = budget.restEnd(payer, now: now) else { return nil }
         guard try machine.isEnding(payer, in: state) else { return end }
@@ -91,7 +90,7 @@ extension Replica {
         return nil
     }
 
-    /// What is done instead of a command whose payer rests.
+    /// Replaces the command of a throttled payer with its postponement.
     func resting(_ command: InternalCommand, now: GroupTime) throws -> InternalCommand {
         guard budget.isAnyResting, let payer = try command.content.payer(in: state),
             let end = try restEnd(payer, now: now)
@@ -99,7 +98,7 @@ extension Replica {
         return command.content.putOff(until: max(end, now + 1_000)) ?? command
     }
 
-    /// Once a batch is committed: what was done in it is paid for. Whoever has used up a budget is stopped.
+    /// Charges a committed batch's work, and stops payers that have exhausted their budget.
     func pay(_ charges: [(payer: Payer, cost: Int64)], allowances: [WorkAllowance]) throws {
         for allowance in allowances { budget.allow(allowance.payer, allowance.units, now: groupTime) }
         for (payer, cost) in charges {

@@ -1,18 +1,17 @@
 import Identifiers
 import RaftCore
 
-/// Appends that tell of nothing but a commit and wait for something to go along with.
+/// Empty appends that only announce a commit, held back in case the next entries make them unnecessary.
 struct CommitNotices {
     /// At most one for each follower, the newest.
     var messages: [RaftMessage] = []
-    /// When they leave by themselves; nil when there are none.
+    /// When they are sent anyway; nil if there are none.
     var departure: WallTime?
 }
 
-/// How messages leave. A leader that commits one batch is about to send the next one, which carries the commit index as
-/// well: told separately, every batch would wake every follower twice. So a notice of a commit waits a few
-/// milliseconds for a message that says the same; a follower knows a little later what it may apply, and clients wait
-/// for none of it.
+/// Sending messages. A leader that commits a batch is usually about to send the next, which also carries the commit
+/// index; a separate notice would wake every follower twice per batch. So a commit notice waits a few milliseconds.
+/// Followers apply slightly later, and no client waits for that.
 extension Replica {
     func send(_ messages: [RaftMessage]) {
         guard limits.commitNoticeMilliseconds > 0, raft.role == .leader else {
@@ -30,7 +29,7 @@ extension Replica {
             }
             if let waiting {
                 let notice = notices.messages.remove(at: waiting)
-                // Its order among the others stays.
+                // An append supersedes the notice. Before any other message, send it to keep the order.
                 if case .appendRequest = message.body {} else { leaving.append(notice) }
             }
             leaving.append(message)
@@ -43,7 +42,7 @@ extension Replica {
         if !leaving.isEmpty { actions.append(.send(leaving)) }
     }
 
-    /// Whether a message says no more than what is committed, to a follower that has everything, as far as is known.
+    /// Whether a message only carries the commit index, for a follower believed to have all entries.
     private func isNotice(_ message: RaftMessage) -> Bool {
         guard case .appendRequest(let request) = message.body else { return false }
         return request.entries.isEmpty && request.previous.index == raft.lastIndex

@@ -2,11 +2,11 @@ import Identifiers
 import RaftCore
 import StateMachine
 
-/// When a group in which nothing happens sleeps (`docs/internals/node.md`).
+/// When an idle group sleeps (`docs/internals/node.md`).
 package struct SleepTiming: Hashable, Sendable {
-    /// For so many ticks a leader has had nothing to do.
+    /// The number of idle ticks after which a leader offers sleep.
     package var idleTicks = 30
-    /// How often a leader that sleeps sends heartbeats and does its upkeep all the same, in milliseconds.
+    /// How often a sleeping leader still sends heartbeats and does its housekeeping, in milliseconds.
     package var round: Int64 = 10_000
 
     package init() {}
@@ -15,27 +15,27 @@ package struct SleepTiming: Hashable, Sendable {
     var patience: Int64 { round + round / 4 }
 }
 
-/// What a replica keeps in order to sleep.
+/// A replica's bookkeeping for sleep.
 struct Sleep {
-    /// Nil while it may not.
+    /// Nil while it may not sleep.
     var timing: SleepTiming?
-    /// For how many ticks a leader has had nothing to do, and where its log has ended since.
+    /// For how many ticks a leader has been idle, and its last index during that time.
     var idleTicks = 0
     var lastIndex = LogIndex.zero
     /// When a leader's next round is due, or a follower has waited too long for it; nil unless it sleeps.
     var end: WallTime?
-    /// Whether other groups had not acknowledged everything at the last look.
+    /// Whether transfers to other groups were unacknowledged at the last check.
     var hasOutgoing = false
 }
 
-/// A replica that sleeps needs no ticks until `Sleep.end`. All that goes by `wakeTime` goes on: saves, timers, the ends
-/// of long polls. Whatever needs the other members wakes them.
+/// A sleeping replica needs no ticks until `Sleep.end`. Everything driven by `wakeTime` continues: saves, timers and
+/// the deadlines of long polls. Anything that needs the other members wakes them.
 extension Replica {
     package var isAsleep: Bool { raft.sleepState == .asleep }
     /// Whether this replica sleeps, or its followers may.
     package var isGroupAsleep: Bool { raft.sleepState != .awake }
 
-    /// Whether nothing is wrong here that ticks would have to see to.
+    /// Whether the replica is healthy enough to do without ticks.
     private var maySleep: Bool {
         sleep.timing != nil && group != GroupMachine.clusterGroup && damage == nil && block == nil && !isSplit
             && !isStalled
@@ -55,7 +55,7 @@ extension Replica {
             || position.appliedIndex <= checkedIndex && !vote.isOpen
     }
 
-    /// Called before an input is taken. What is not named here wakes by what follows from it (`reviewSleep`).
+    /// Called before an input is processed. Other inputs wake the replica through their effects (`reviewSleep`).
     func wake(for input: ReplicaInput) {
         switch input {
         // Every node renews its watches in every group, and they need nothing of the other members.
@@ -95,7 +95,7 @@ extension Replica {
         raft.offerSleep()
     }
 
-    /// The safety net for whatever the watch of nodes does not see.
+    /// A safety net for failures that node heartbeats do not reveal.
     func tickAsleep() {
         guard let end = sleep.end, time >= end else { return }
         sleep.end = nil
@@ -104,7 +104,7 @@ extension Replica {
         raft.renewSleep()
     }
 
-    /// Called at the end of every step: wakes if there is a reason, and says how long a sleep lasts.
+    /// Called at the end of every step: wakes the replica if necessary, and sets the end of its sleep.
     func reviewSleep() throws {
         if isGroupAsleep {
             if raft.role == .leader ? isIdle : maySleep { raft.reviewSleep() } else { raft.wake() }
@@ -118,7 +118,7 @@ extension Replica {
     }
 
     func noteSilence(of node: NodeID, ticks: Int) {
-        // No ticks would count it, and it must not be taken for a successor.
+        // No ticks count the silence during sleep, and the node must not be chosen as successor.
         if isAsleep { silentTicks[node] = raft.configuration.electionTicks }
         raft.reportSilent(node, ticks: ticks)
     }

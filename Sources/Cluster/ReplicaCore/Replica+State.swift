@@ -3,14 +3,14 @@ import Outcomes
 import RaftCore
 package import StateMachine
 
-/// Why a replica serves nothing: its state is wrong. It goes on appending and voting.
+/// Why a replica's state is wrong. It serves nothing, but still appends and votes.
 package struct StateDamage: Hashable, Sendable {
     package var reason: String
-    /// Members whose state is known to be right; empty for any that is not damaged itself.
+    /// Members whose state is known to be right; empty if any undamaged member will do.
     package var sources: [NodeID]
-    /// Another state must be at least this far: what came before is gone from here.
+    /// The lowest acceptable index of a replacement, since earlier entries will not be applied again.
     package var floor: LogIndex
-    /// In which it was noticed.
+    /// The term in which it was noticed.
     package var term: Term
 
     package init(reason: String, sources: [NodeID], floor: LogIndex, term: Term = .zero) {
@@ -20,9 +20,10 @@ package struct StateDamage: Hashable, Sendable {
         self.term = term
     }
 
-    /// What is to be fetched after a state from this member could not be used.
+    /// The next repair after the state from `node` could not be used.
     ///
-    /// The only known source is asked again: no sources at all would mean any member, whose state nobody said is right.
+    /// If it is the only known source, it is asked again: an empty list would allow any member, whose state may be
+    /// wrong.
     package func repair(except node: NodeID?) -> StateRepair {
         let others = sources.filter { $0 != node }
         return StateRepair(atLeast: floor, sources: others.isEmpty ? sources : others, refused: node)
@@ -33,7 +34,7 @@ package struct StateDamage: Hashable, Sendable {
 package struct StateRepair: Hashable, Sendable {
     /// The state must have the effects of this entry.
     package var atLeast: LogIndex
-    /// Who may be asked; empty for every other member.
+    /// The members to ask; empty for all others.
     package var sources: [NodeID]
     /// Whose state was fetched and could not be used.
     package var refused: NodeID?
@@ -45,11 +46,11 @@ package struct StateRepair: Hashable, Sendable {
     }
 }
 
-/// A committed entry that the state cannot take. Nothing after it is applied.
+/// A committed entry that cannot be applied. Nothing after it is applied.
 package struct EntryBlock: Hashable, Sendable {
     package var index: LogIndex
     package var reason: String
-    /// Whether a newer version would know its events: that is nothing to vote about.
+    /// Whether its events come from a newer version. Such an entry is never voided.
     package var isUnknown: Bool
 }
 
@@ -65,7 +66,7 @@ struct InapplicableEntry: Error, CustomStringConvertible {
     }
 }
 
-/// What the state came to after a check entry.
+/// The state's digest after a check entry.
 struct StateCheck {
     var index: LogIndex
     var digest: StateDigest
@@ -74,20 +75,19 @@ struct StateCheck {
     var chosen: NodeID?
     /// An entry that was voided there.
     var voided: LogIndex?
-    /// Whether this replica had left that entry out.
+    /// Whether this replica had skipped that entry.
     var didVoid = false
 }
 
-/// A state that may be wrong must not take the group along: members compare what their states come to, and who is in
-/// the minority gets another one (`StateVote`).
+/// Keeps a diverged state from corrupting the group: members compare their digests, and those in the minority fetch
+/// another state (`StateVote`).
 extension Replica {
     // MARK: Comparing
 
     /// Whether the states are to be compared before the next batch.
     var isCheckDue: Bool { time >= nextCheck || isCheckWanted }
 
-    /// The leader asks everybody, itself included, now and then: when something was applied since the last time, or
-    /// that is not settled.
+    /// Periodically proposes a check entry, if anything was applied since the last one or that one is unsettled.
     ///
     /// - Returns: the entry, if one was proposed.
     func proposeCheck() -> EntryID? {
@@ -100,7 +100,7 @@ extension Replica {
         return try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())
     }
 
-    /// What a marker says, once it was applied.
+    /// Evaluates a marker entry after it was applied.
     func check(after committed: CommittedEntry) throws -> StateCheck? {
         let entry = committed.entry
         guard entry.kind == .normal, MarkerEntry.isMarker(entry.payload) else { return nil }
@@ -123,7 +123,7 @@ extension Replica {
         return check
     }
 
-    /// Whether this replica left an entry out, saved or not.
+    /// Whether this replica has skipped an entry as void, saved or not.
     private func isVoided(_ index: LogIndex) -> Bool {
         position.voidedIndex >= index || voidedEntries.contains(index)
     }
@@ -146,7 +146,7 @@ extension Replica {
         follow(vote.reached(check.index, members: check.members, digest: check.digest))
     }
 
-    /// Another member says something of its state.
+    /// Handles another member's report on its state.
     func take(_ report: StateReport, from node: NodeID) {
         let latest = latestMembership.configuration
         guard raft.members.allMembers.contains(node) || latest.allMembers.contains(node) else { return }
@@ -201,7 +201,7 @@ extension Replica {
         lookahead = Lookahead(membership: membership, scanned: failure.index)
     }
 
-    /// Tells the operator and the other members.
+    /// Reports the failure to the operator and the other members.
     func report(_ failure: InapplicableEntry) {
         actions.append(
             .report(.stateDoubted("entry \(failure.index) cannot be applied to this state: \(failure.reason)"))
@@ -211,7 +211,7 @@ extension Replica {
         follow(vote.blocked(at: failure.index, members: raft.members, latest: raft.members))
     }
 
-    /// Says again where this replica is stuck; the others may not have heard it. Called with every tick.
+    /// Repeats the report of a blocking entry, which may have been lost. Called with every tick.
     func repeatReport() {
         guard let block, !block.isUnknown, damage == nil else { return }
         ticksSinceReport += 1
@@ -221,8 +221,8 @@ extension Replica {
         follow(vote.blocked(at: block.index, members: raft.members, latest: latestMembership.configuration))
     }
 
-    /// A leader that cannot go on applying executes nothing, and so compares nothing. It has the states compared all
-    /// the same: if it alone is stuck, the others outvote it and another leads. Called with every tick.
+    /// A blocked leader executes nothing, so it would propose no checks. This proposes them anyway: if only the leader
+    /// is blocked, the others outvote it and elect another. Called with every tick.
     func askWhileStuck() {
         guard raft.role == .leader, let block, !block.isUnknown, damage == nil, time >= nextCheck,
             raft.members.allMembers.count > 1
@@ -231,7 +231,7 @@ extension Replica {
         _ = try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())
     }
 
-    /// A majority cannot apply an entry: its leader has it left out by everybody.
+    /// Proposes that all members skip an entry that a majority cannot apply.
     private func proposeVoid(_ index: LogIndex) {
         guard raft.role == .leader, let block, block.index == index else { return }
         if let proposed = proposedVoid, proposed.term == raft.term, proposed.void == index { return }
@@ -253,10 +253,10 @@ extension Replica {
 
     // MARK: Damage
 
-    /// This replica's state is wrong. It serves nothing until it has another one.
+    /// Marks the state as wrong. The replica serves nothing until it is replaced.
     func noteDamage(_ reason: String, sources: [NodeID], floor: LogIndex) {
         guard damage == nil else { return }
-        // What was applied is acknowledged to the core: the new state must have it.
+        // Raft considers these entries applied, so the replacement must include them.
         let needed = max(floor, position.appliedIndex, waitingEntries.last?.entry.index ?? .zero)
         damage = StateDamage(reason: reason, sources: sources, floor: needed, term: raft.term)
         block = nil
@@ -266,9 +266,10 @@ extension Replica {
         waitingReads = []
         settleRightToLead()
         detachOpenBatches()
-        // These are committed, and are not applied here any more: what comes later must not speak for them.
+        // These are committed but will not be applied here. Resolve their orphans now, or later entries would decide
+        // them wrongly.
         for work in applyQueue { for entry in work.entries { resolveOrphans(by: entry.id) } }
-        // What is in memory comes with the new state.
+        // The replacement includes the unsaved changes.
         try? state.rollback()
         unsaved = Unsaved()
         actions.append(.repair(StateRepair(atLeast: needed, sources: sources)))
@@ -283,14 +284,14 @@ extension Replica {
         settleRightToLead()
     }
 
-    /// Whether a state as of this index may take the place of a damaged one now.
+    /// Whether a state at this index may replace the damaged one now.
     package func canReplaceState(at index: LogIndex) -> Bool {
         guard let damage else { return false }
         return index >= damage.floor && index <= raft.commitIndex
     }
 
-    /// Takes another member's state in place of the damaged one, whose files the host closes. The log stays: what it
-    /// has beyond that state is applied.
+    /// Replaces the damaged state with another member's. The host closes the old files. The log is kept, and its later
+    /// entries are applied.
     ///
     /// - Precondition: `canReplaceState`.
     /// - Throws: what `install` throws.
@@ -305,8 +306,8 @@ extension Replica {
         actions.append(.report(.stateRepaired(position.appliedIndex)))
     }
 
-    /// Executing met a state that is not what it should be. Among several members another leads from now on; one that
-    /// is alone refuses what it cannot do and goes on with the rest.
+    /// Handles damage found during execution. In a cluster, another member takes over. A single server fails the
+    /// affected commands and continues with the rest.
     func giveUp(_ batch: BatchInProgress, _ failure: any StorageFailure) throws {
         if isAlone { return try isolate(batch, failure) }
         for id in batch.taken { answer(id, .misdirected(reason: "this node's state is damaged")) }
@@ -316,13 +317,13 @@ extension Replica {
         noteDamage("\(failure)", sources: [], floor: position.appliedIndex)
     }
 
-    /// Finds out which command it is, by executing each alone.
+    /// Finds the command that hits the damage, by executing each alone.
     private func isolate(_ batch: BatchInProgress, _ failure: any StorageFailure) throws {
         actions.append(.report(.stateDamaged("\(failure)")))
         try undoUncommitted()
         guard batch.items.count == 1, let item = batch.items.first else {
             isolatedUntil = time + 1_000
-            // Looking for what is due met it: clients are served all the same.
+            // The scan for due items hit the damage. Postpone it, so that clients are still served.
             if batch.items.isEmpty { nextDue = .at(GroupTime(by: time + 1_000)) }
             for item in batch.items.reversed() { queue.putBack(item) }
             return
@@ -340,8 +341,8 @@ extension Replica {
     /// Whether this replica, if it leads, was elected with a wrong state, because nobody else could win.
     var leadsAsLastResort: Bool { damage.map { $0.term < raft.term } ?? false }
 
-    /// A leader with a wrong state that could not hand over does not lead on all the same. One that was elected with
-    /// it, because nobody else could win, has more time: the others get what they lack from it. Called with every tick.
+    /// Makes a leader with a wrong state step down if it could not transfer leadership. One elected as a last resort
+    /// gets more time, to replicate the entries that the others lack. Called with every tick.
     func insistOnSteppingDown() {
         guard damage != nil, raft.role == .leader, !isAlone else {
             ticksOfDamagedLeader = 0

@@ -4,9 +4,9 @@ import Outcomes
 package import RaftCore
 package import StateMachine
 
-/// One replica of one group: Raft, a state machine and the state put together. It decides what is executed, when a
-/// batch is committed or rolled back, and what may leave the node. What commands do and events mean is the machine's.
-/// Inputs in, actions out; the state is changed through its protocol; no clock, no I/O, no threads of its own.
+/// One replica of one group: Raft, a state machine and the state. It decides what is executed, when a batch is
+/// committed or rolled back, and what may leave the node. The machine gives commands and events their meaning. It takes
+/// inputs and returns actions, changes the state only through its protocol, and has no clock, I/O or threads.
 ///
 /// See `docs/internals/commands.md`.
 package final class Replica {
@@ -20,32 +20,32 @@ package final class Replica {
     var queue = CommandQueue()
     var parked = ParkedRequests()
     var hints = HintOrder()
-    /// Batches whose entries are on their way, the oldest first.
+    /// Batches whose entries are not committed yet, oldest first.
     var openBatches: [OpenBatch] = []
-    /// What waits until no batch is open: it would show what is not committed.
+    /// Whether to publish the quarantines once no batch is open. Until then they could show uncommitted changes.
     var areQuarantinesDue = false
-    /// How far the state is, saved or not; open batches apart.
+    /// The state's position, saved or not, excluding open batches.
     package internal(set) var position: StatePosition
     var unsaved = Unsaved()
     var notices = CommitNotices()
-    /// Whether the machine's memory is older than the state.
+    /// Whether the machine's caches must be reloaded from the state.
     var isMachineStale = false
     var actions: [ReplicaAction] = []
-    /// Finished instances that wait to be removed from the state.
+    /// Archived instances that wait to be removed from the state.
     var archived: [Key] = []
-    /// How many have ever waited for that.
+    /// The total number ever added to `archived`.
     package internal(set) var archivedInAll = 0
     /// Scheduled commands that cannot be executed now.
     var suspended: Set<InternalCommand> = []
-    /// What payers have done by themselves lately.
+    /// The recent background work of each payer.
     var budget: WorkBudget
-    /// Where the last look at continuations ended: each comes in its turn.
+    /// Where the last round-robin scan of continuations ended.
     var continuationCursor = Key(0)
-    /// When those that are ahead of their work have their next turn.
+    /// The next turn of continuations that are ahead of their workers.
     var nextTurnAhead: GroupTime = 0
-    /// The first of them that the last look has passed over.
+    /// The first such continuations that the last scan skipped.
     var heldBack: [Continuation] = []
-    /// When something is due; nil when it must be asked again.
+    /// When the next timer or continuation is due.
     var nextDue: NextDue = .unknown
     /// The time given with the last inputs.
     var time: WallTime = 0
@@ -53,14 +53,14 @@ package final class Replica {
     var waitingEntries: [CommittedEntry] = []
     /// Committed entries that are to be applied.
     var applyQueue: [StorageApply] = []
-    /// Whether the last step ended before all was done, so that its actions are carried out first; and how many steps
-    /// in a row did. A disk that is slower than what arrives must not keep a follower from applying.
+    /// Whether the last step ended early so that its actions are performed first, and how many consecutive steps did.
+    /// Limited, so that a slow disk cannot keep a follower from applying.
     private var isInterrupted = false
     private var interruptions = 0
     private static var interruptionLimit: Int { 3 }
     /// Batches proposed here before leadership was lost: whether they are committed is not known yet.
     var orphans: [OpenBatch] = []
-    /// The members as of the last entry that was handed out.
+    /// The members as of the last entry that Raft has delivered.
     package internal(set) var membership: Membership
     /// Changes of members that wait to be proposed, and the one that was.
     var waitingChanges: [(id: RequestID, change: MemberChange)] = []
@@ -69,30 +69,30 @@ package final class Replica {
     var waitingReads: [ReadState] = []
     /// When to stand for election because the leader's process is gone.
     var campaignTime: WallTime?
-    /// This node's share of the time in which the others, too, stand for election, and how often it still does.
+    /// This node's staggered delay before campaigning, and its remaining attempts.
     var campaignDelay: Int64 = 0
     var campaignsLeft = 0
-    /// Until when what was lent to clients is left to them, though its time is over.
+    /// Until when expired leases of clients are not ended.
     var graceEnd: GroupTime = .min
-    /// Inputs that ended processes, until they are quarantined; a leader looks at each once.
+    /// Inputs that crashed a process, until they are quarantined. Each leader handles each once.
     var poisons: [Poison] = []
-    /// Whether something is to be seen to before the next batch.
+    /// Whether housekeeping is due before the next batch.
     var isUpkeepDue = false
     /// Which requests gateways have ended, while this replica leads.
     var gateways = GatewayProgress()
     /// Nothing is executed before this time.
     var retryTime: WallTime = .min
-    /// What callers are told while there is no space.
+    /// The reason given to callers while there is no space.
     var refusal = "committed entries wait to be applied"
     var wasLeader = false
     var wasHeldUp = false
     var ticksSinceUpkeep = 0
     var sleep = Sleep()
-    /// For how many ticks nothing was heard of a member; a leader's view, begun anew with every leadership.
+    /// For how many ticks the leader has not heard from each member. Reset with every new leadership.
     var silentTicks: [NodeID: Int] = [:]
-    /// Whose state is right.
+    /// Decides whose state is right.
     var vote: StateVote
-    /// Why this replica serves nothing until its state is replaced; nil for a sound one.
+    /// Why this replica serves nothing until its state is replaced; nil for a healthy one.
     package internal(set) var damage: StateDamage?
     /// The entry that cannot be applied.
     package internal(set) var block: EntryBlock?
@@ -100,44 +100,43 @@ package final class Replica {
     package internal(set) var isSplit = false
     /// The last check at which this state was the majority's.
     package internal(set) var confirmedIndex: LogIndex = .zero
-    /// When the leader has the states compared next, and the last entry that was compared.
+    /// When the leader proposes the next check, and the last entry that was checked.
     var nextCheck: WallTime = .max
     var checkedIndex: LogIndex = .zero
-    /// What the state came to there; nil if it has been replaced since.
+    /// The digest at `checkedIndex`; nil if the state has been replaced since.
     var checkedDigest: StateDigest?
-    /// Entries that were left out and whose marker is still to come.
+    /// Entries that were skipped, and whose void marker is not applied yet.
     var voidedEntries: [LogIndex] = []
-    /// What the log says beyond what is applied, while nothing can be.
+    /// What the log contains beyond the applied entries, while none can be applied.
     var lookahead: Lookahead?
-    /// What this replica, as leader of a term, has asked to be voided.
+    /// The entry that this replica has proposed to void, and its term as leader.
     var proposedVoid: (term: Term, void: LogIndex)?
     var ticksSinceReport = 0
     var ticksOfDamagedLeader = 0
-    /// What the state says that all members of the cluster support.
+    /// The feature level stored in the state, which all members support.
     package internal(set) var featureLevel: FeatureLevel
-    /// What members said of themselves, and how often this replica has looked at it.
+    /// The levels that members have reported, and the tick count that expires them.
     var levels = LevelReports()
     var levelTick = 0
-    /// The level that the cluster should have, or has where another group decides it.
+    /// The level to raise to: the members' common level in group 0, and group 0's level in other groups.
     var wantedLevel: FeatureLevel?
-    /// Until when each command is a batch of its own, to find the one that meets damage.
+    /// Until when each command gets its own batch, to find the one that hits damage.
     var isolatedUntil: WallTime = .min
     /// Whether the host lets this node lead.
     var hostLetsLead = true
-    /// Set by the host while nothing is to be executed: no batch begins.
+    /// Set by the host to keep any batch from starting.
     package var isExecutionHeld = false
     /// Set by the host where the group may be passed over: then a new leader waits for the input `briefed`.
     package var needsBriefing = false
     package internal(set) var statistics = ReplicaStatistics()
-    /// Whether somebody wants to see the state at the next check entry, and whether one is to be written now.
+    /// Whether a comparison wants the state at the next check entry, and whether to propose one now.
     var isShowWanted = false
     var isCheckWanted = false
     /// Called when the state is saved as it is right after a check entry, if `showState` asked for it; set by the host.
     package var showState: (LogIndex) -> Void = { _ in }
-    /// Lets finished instances go that are in memory alone, and gives back all others; set by the host that keeps a
-    /// history.
+    /// Drops archived instances that were never saved, and returns the others; set by a host with a history.
     package var forgetEnded: ([Key]) throws -> [Key] = { $0 }
-    /// Has finished instances removed with the next save; set by the host that keeps a history.
+    /// Removes archived instances with the next save; set by a host with a history.
     package var removeArchived: ([Key]) throws -> Void = { _ in }
 
     enum NextDue {
@@ -151,20 +150,20 @@ package final class Replica {
         var entry: EntryID
         var position: StatePosition
         var events: EventSummary
-        /// Of its entry.
+        /// The size of its entry.
         var byteCount: Int
         var outcome: BatchOutcome
         /// All client requests in it.
         var taken: [RequestID]
         /// When it was proposed.
         var time: WallTime
-        /// What is sent to other groups once it is committed, as the state had it right behind this batch.
+        /// The transfers to send once it is committed, as of the state right after this batch.
         var outgoing: [(command: InternalCommand, to: GroupID)] = []
-        /// For a check entry between batches, which has no events: what the state comes to there.
+        /// The digest, if this is a check entry between batches. It then has no events.
         var check: StateCheck?
     }
 
-    /// Something that ended processes.
+    /// An input that crashed a process.
     struct Poison {
         var mark: ExecutionMark
         var reason: String
@@ -174,10 +173,10 @@ package final class Replica {
     /// What is released when a batch is committed.
     struct BatchOutcome {
         var answers: [(RequestID, RequestOutcome)] = []
-        /// What budgets pay.
+        /// The work to charge to budgets.
         var charges: [(payer: Payer, cost: Int64)] = []
         var allowances: [WorkAllowance] = []
-        /// What requests were answered with before.
+        /// Responses to repeated requests.
         var repeats: [(RequestID, Answer)] = []
         /// Requests that wait for the end of an instance.
         var awaited: [(RequestID, instance: Key)] = []
@@ -188,7 +187,7 @@ package final class Replica {
         var commands = 0
         var rejections = 0
 
-        /// Adds what a batch without events led to: it may rest on what this one did.
+        /// Adds the outcome of a later batch without events, which may depend on this one.
         mutating func add(_ other: BatchOutcome) {
             answers += other.answers
             charges += other.charges
@@ -230,7 +229,7 @@ package final class Replica {
     package var group: GroupID { machine.group }
     /// The group's time for what a leader executes now.
     var groupTime: GroupTime { max(GroupTime(by: time), reached.time) }
-    /// How far the state is, with open batches.
+    /// The state's position, including open batches.
     var reached: StatePosition { openBatches.last?.position ?? position }
     package var reachedIndex: LogIndex { reached.appliedIndex }
     /// The role, term and indexes of this replica.
@@ -239,7 +238,7 @@ package final class Replica {
     package var commitIndex: LogIndex { withRaft { $0.commitIndex } }
     package var leader: NodeID? { raft.leader }
     package var appliedIndex: LogIndex { position.appliedIndex }
-    /// How far what can be read is: not as far as what is applied while the disk takes nothing.
+    /// The last entry that reads can see. Lags behind the applied index while the disk accepts no writes.
     package var readableIndex: LogIndex { unsaved.isStuck ? state.position.appliedIndex : position.appliedIndex }
     package var fault: String? { withRaft { $0.fault }.map { "\($0)" } }
     package var queuedCommands: Int { queue.clientCount }
@@ -251,42 +250,40 @@ package final class Replica {
     package var hasOpenBatch: Bool { !openBatches.isEmpty }
     /// Whether the state has effects of entries that are not saved.
     package var hasUnsaved: Bool { hasOpenBatch || state.position != position }
-    /// Whether `step` should be called again once the actions of the last one are carried out.
+    /// Whether `step` should be called again once the actions of the last one are performed.
     package var hasWorkLeft: Bool { isInterrupted }
     /// Whether this replica is the whole group.
     package var isAlone: Bool {
         withRaft { $0.members.voters.count == 1 && $0.members.voters.first == $0.id && !$0.members.isJoint }
     }
-    /// Whether it is still open what became of batches that were proposed before leadership was lost.
+    /// Whether batches proposed before leadership was lost still have an unknown outcome.
     package var hasOrphans: Bool { !orphans.isEmpty }
     /// What a leader knows of each member.
     package var peers: [PeerStatus] { raft.role == .leader ? withRaft { $0.status.peers } : [] }
     package var digest: StateDigest { state.digest }
-    /// The newest digest that takes no work to tell: that of the last check or the last save. Members save at
-    /// different times, so only digests of the same entry can be compared.
+    /// The newest digest that needs no computation: that of the last check or the last save. Members save at different
+    /// times, so only digests of the same entry can be compared.
     package var knownDigest: (index: LogIndex, digest: StateDigest) {
         let saved = state.position.appliedIndex
         guard let checkedDigest, checkedIndex > saved else { return (saved, state.savedDigest) }
         return (checkedIndex, checkedDigest)
     }
-    /// What is quarantined, at most as much as is shown.
+    /// The quarantined items, up to `shownQuarantines`.
     package var quarantines: [QuarantineRecord] {
         get throws { try state.quarantines(limit: limits.shownQuarantines) }
     }
 
-    /// Whether commands are executed here: leader, with everything of earlier terms applied, and with space for all
-    /// that was committed. They may still wait for entries of its own term, such as a comparison of the states, for as
-    /// long as a batch takes.
+    /// Whether this replica executes commands: it leads, has applied all earlier terms, and has space for everything
+    /// committed. Commands may still wait briefly for entries of its own term, such as a check.
     package var isReady: Bool {
         raft.role == .leader && position.appliedTerm == raft.term && damage == nil && block == nil && !isSplit
             && !isStalled && !isHeldUpBySave
     }
 
-    /// Takes inputs, does what can be done, and returns what is to be done outside, in order.
+    /// Processes inputs, does all possible work, and returns the actions for the driver, in order.
     ///
-    /// - Parameter time: by this node's clock; a leader's group time follows it and never goes back.
-    /// - Throws: what the storage throws. The replica is then to be stopped: its state may lack what its log has, and
-    ///   is made good by starting again.
+    /// - Parameter time: by this node's clock. A leader's group time follows it, but never goes back.
+    /// - Throws: storage errors. The replica must then be stopped: its state may lag behind its log until a restart.
     package func step(_ inputs: [ReplicaInput], time: WallTime) throws -> [ReplicaAction] {
         self.time = max(self.time, time)
         for input in inputs { try take(input) }
@@ -298,25 +295,25 @@ package final class Replica {
         return result
     }
 
-    /// Starts an election at once: for a group whose only voter this is.
+    /// Starts an election at once if this is the group's only voter.
     package func campaignAlone() {
         if raft.members.voters == [raft.id] { raft.campaign() }
     }
 
     /// When `step` should be called again without an input; nil when only an input can change anything.
     package var wakeTime: WallTime? {
-        // With a wrong state there is nothing to do by itself.
+        // A replica with a wrong state has no background work.
         guard damage == nil else { return [campaignTime, notices.departure].compactMap { $0 }.min() }
         if !appliableEntries.isEmpty { return max(retryTime, time) }
         let own = raft.role == .leader ? nextExecution : nil
         return [campaignTime, nextSave, notices.departure, own].compactMap { $0 }.min()
     }
 
-    /// When a leader has something to execute by itself.
+    /// When a leader next has background work.
     private var nextExecution: WallTime? {
         if retryTime > time { return retryTime }
         let waiting = [parked.nextDeadline, nextBatchTime].compactMap { $0 }.min()
-        // Whatever makes that possible comes with an input.
+        // Only an input can make execution possible again.
         guard mayExecute, !isSplit, !queue.isHeld else { return waiting }
         switch nextDue {
         case .unknown: return queue.isEmpty ? time : nil
@@ -341,14 +338,14 @@ package final class Replica {
             countIdleTick()
         case .submitted(let request): submit(request)
         case .scheduled(let command):
-            // Whoever sends these repeats them, or can do without.
+            // Dropping these is safe: their senders repeat them, or can do without.
             let isTaken = raft.role == .leader && (!queue.isHeld || CommandQueue.Item.scheduled(command).passesHold)
             if isTaken || queue.urgentCount < limits.duePerBatch {
                 queue.appendUrgent(.scheduled(command))
             }
         case .abandoned(let id):
             parked.remove(id)
-            // It may have been woken for something that somebody else waits for too.
+            // It may have been woken for work that another request also waits for.
             if let request = queue.remove(id) {
                 for topic in request.request.command.content.topics { wake(topic) }
             }
@@ -373,7 +370,7 @@ package final class Replica {
         case .resumed: raft.resumeAfterPause()
         case .stateReported(let node, let report): take(report, from: node)
         case .damageFound(let reason):
-            // Whoever is alone has nobody to get another one from.
+            // A single server has no peer to fetch a replacement from.
             if !isAlone { noteDamage(reason, sources: [], floor: position.appliedIndex) }
         case .chooseState(let id, let node): chooseState(of: node, id)
         case .showState: isShowWanted = true
@@ -386,8 +383,8 @@ package final class Replica {
         }
     }
 
-    /// Lets the request that has waited longest for something of this look again, and all watches: they take
-    /// nothing, so none may use up the turn of another.
+    /// Wakes the oldest request that waits for a topic, and all its watches. Watches take no job, so none may use up
+    /// another request's wake-up.
     func wake(_ topic: Topic) {
         if let woken = parked.wake(topic) { queue.appendUrgent(.client(woken)) }
         for watch in parked.wakeWatches(topic, first: raft.id) { queue.appendUrgent(.client(watch)) }
@@ -430,10 +427,10 @@ package final class Replica {
             try retryStalled()
             try noteRole()
             expireParked()
-            // Others wait for what is to be sent and made durable, and clients for their answers: that leaves first.
+            // Return first if there are messages, log writes or responses: others are waiting for them.
             if mayInterrupt, hasUrgentActions, !applyQueue.isEmpty || isSaveDue || mayExecute { return interrupt() }
             appliedBytes += try applyQueued()
-            // A replica that catches up must still answer heartbeats, and leave its thread to other groups.
+            // A replica that catches up must still answer heartbeats, and yield its thread to other groups.
             if appliedBytes >= limits.appliedBytesPerStep, hasReady { return interrupt() }
             if mayInterrupt, hasUrgentActions, isSaveDue || mayExecute { return interrupt() }
             if isSaveDue { try beginSave() }
@@ -446,7 +443,7 @@ package final class Replica {
         interruptions += 1
     }
 
-    /// Whether there are actions that should not wait for anything else to be done here.
+    /// Whether there are actions that should not wait for further work in this step.
     private var hasUrgentActions: Bool {
         actions.contains { action in
             switch action {
@@ -458,7 +455,7 @@ package final class Replica {
 
     /// - Returns: the size of the entries.
     private func applyQueued() throws -> Int {
-        // What cannot be applied now stays with the core, which then hands out no more.
+        // Entries that cannot be applied now stay unacknowledged, so Raft delivers no more.
         guard !applyQueue.isEmpty, damage == nil, block == nil, waitingEntries.isEmpty else { return 0 }
         if isSaveBehind, !hasOpenBatch, !isAlone {
             // The entries stay in the log, and the thread is free for the log and for other groups.
@@ -481,15 +478,14 @@ package final class Replica {
         if let work = ready.storageAppend { actions.append(.persist(work)) }
         if let work = ready.storageApply {
             applyQueue.append(work)
-            // Its clients need not wait until the state is sound again.
+            // Their clients need not wait until the state is repaired.
             if damage != nil || block != nil || !waitingEntries.isEmpty {
                 for entry in work.entries { resolveOrphans(by: entry.id) }
             }
         }
     }
 
-    /// A deposed leader undoes what it executed but could not commit; whether it counts, the new leader's log will
-    /// tell.
+    /// A deposed leader rolls back its uncommitted batches. The new leader's log decides whether they count.
     private func noteRole() throws {
         let isLeader = raft.role == .leader
         guard isLeader != wasLeader else { return }

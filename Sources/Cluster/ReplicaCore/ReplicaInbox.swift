@@ -1,10 +1,9 @@
 import RaftCore
 import StateMachine
 
-/// What has arrived for a replica and was not taken yet: bounded, so that a replica that is held up by its disk does
-/// not take all memory with it.
+/// A replica's queue of inputs. Bounded, so that a replica stalled by its disk cannot exhaust the memory.
 package struct ReplicaInbox: Sendable {
-    /// Requests and messages that wait, in number and in bytes.
+    /// The limits for waiting requests and messages, in number and in bytes.
     package static let inputLimit = 16_384
     package static let byteLimit = 64 << 20
 
@@ -13,8 +12,8 @@ package struct ReplicaInbox: Sendable {
 
     package init() {}
 
-    /// - Returns: whether there is room. What a client or another node sends may be turned away: the one is told, the
-    ///   other sends it again. What the node itself has to say never is, and is little.
+    /// - Returns: false if the inbox is full. Only requests and peer messages are refused: the client is notified, and
+    ///   the peer retries. The node's own inputs are few, and always accepted.
     package mutating func append(_ input: ReplicaInput) -> Bool {
         let bytes: Int
         switch input {

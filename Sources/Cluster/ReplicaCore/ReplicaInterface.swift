@@ -3,12 +3,12 @@ package import Outcomes
 package import RaftCore
 package import StateMachine
 
-/// A client's command on its way through a replica.
+/// A client's command as submitted to a replica.
 package struct SubmittedRequest: Hashable, Sendable {
     package var request: RequestedCommand
-    /// Until when it may wait when it comes away empty-handed; nil does not wait.
+    /// Until when it may wait if it finds nothing; nil if it does not wait.
     package var waitsUntil: WallTime?
-    /// The lowest number of a request that its gateway may still send; 0 if it does not say.
+    /// The lowest request number that its gateway may still send; 0 if unknown.
     package var lowestOpen: UInt64
 
     package init(request: RequestedCommand, waitsUntil: WallTime? = nil, lowestOpen: UInt64 = 0) {
@@ -18,78 +18,79 @@ package struct SubmittedRequest: Hashable, Sendable {
     }
 }
 
-/// What goes into a replica.
+/// An input of a replica.
 package enum ReplicaInput: Sendable {
-    /// The Raft clock moved on by one tick.
+    /// The Raft clock has advanced by one tick.
     case tick
     case submitted(SubmittedRequest)
     case scheduled(InternalCommand)
     /// Nobody waits for this request any more.
     case abandoned(RequestID)
     case received(RaftMessage)
-    /// What a `persist` action asked for is durable.
+    /// The work of a `persist` action is durable.
     case persisted(StorageAppend)
-    /// Finished instances that are in the history and may go from the state.
+    /// Ended instances that are in the history and may be removed from the state.
     case archived([Key])
-    /// Last time this input ended the process: it is not to be executed again.
+    /// This input has crashed the process, and must not be executed again.
     case poisoned(ExecutionMark, reason: String)
     /// An operator wants other members.
     case changeMembers(RequestID, MemberChange)
-    /// An operator, or a node that is about to stop, wants another leader; nil is whoever is furthest.
+    /// An operator, or a node that is about to stop, wants another leader; nil picks the most up-to-date voter.
     case transferLeadership(to: NodeID?)
-    /// Asks for a moment at which reading this replica's state shows everything that was answered before.
+    /// Requests a read barrier, after which this replica's state shows everything acknowledged so far.
     case read(ReadRequestID)
     /// A follower has, or could not get, the snapshot it was offered.
     case snapshotReported(NodeID, succeeded: Bool)
     /// Messages to this node were lost.
     case unreachable(NodeID)
-    /// A node's process is surely gone. If it led, an election is due soon; any random number keeps nodes apart that
-    /// would stand for it at the same moment.
+    /// A node's process has certainly exited. If it was the leader, an election follows soon; the random number
+    /// staggers the candidates.
     case peerDied(NodeID, random: UInt64)
-    /// Nothing has come of a node for so many ticks, or the connection with it has ended (`NodePresence`).
+    /// A node has been silent for this many ticks, or its connection has closed (`NodePresence`).
     case peerSilent(NodeID, ticks: Int)
-    /// It is heard again.
+    /// A silent node is heard from again.
     case peerHeard(NodeID)
-    /// Somebody wants something of the group, which may sleep.
+    /// Wakes the group if it sleeps, because a request has arrived.
     case wake
-    /// Whether this node may lead at all: its clock and its disk are sound.
+    /// Whether this node may lead at all: its clock and its disk are healthy.
     case mayLead(Bool)
-    /// The process did not run for so long that it cannot know what happened.
+    /// The process was paused for so long that its view of the group may be stale.
     case resumed
-    /// What another member says of its state.
+    /// Another member's report on its state.
     case stateReported(NodeID, StateReport)
-    /// A look at the stored state, or at its history, found that it is not what it should be.
+    /// The stored state or its history was found to be damaged.
     case damageFound(String)
-    /// An operator says whose state is right, where the members cannot settle it.
+    /// An operator chooses the right state, when the members have no majority.
     case chooseState(RequestID, NodeID)
-    /// The state is to be shown to `Replica.showState` as it is right after the next check entry.
+    /// Pass the state right after the next check entry to `Replica.showState`.
     case showState
-    /// A check entry is wanted now: a leader writes one.
+    /// A leader should propose a check entry now.
     case checkStates
-    /// The cluster's feature level, as group 0 has it: for the replicas of other groups, which follow.
+    /// The cluster's feature level according to group 0, which the other groups follow.
     case clusterLevel(FeatureLevel)
-    /// Whether the leader of this term has all that group 0 has promised to clients (`ClusterBacklog`).
+    /// Whether the leader of this term has everything that group 0 has acknowledged to clients (`ClusterBacklog`).
     case briefed(Term, isUpToDate: Bool)
-    /// Somebody has read what is saved without asking for more.
+    /// A stale read has used the saved state.
     case savedWasRead
-    /// What a `save` action asked for is done, or has failed.
+    /// The work of a `save` action has finished or failed.
     case saved
 }
 
-/// What a replica wants done. Nothing here leaves the node before the event it rests on is committed.
+/// An action that a replica asks its host to perform. Nothing leaves the node before the event that it depends on is
+/// committed.
 package enum ReplicaAction: Sendable {
-    /// Make this durable as one unit, then hand it back as `persisted`. With a snapshot: its state takes the place of
-    /// the present one (`Replica.install`) before that.
+    /// Write this atomically and durably, then return it as `persisted`. If it has a snapshot, first replace the state
+    /// (`Replica.install`).
     case persist(StorageAppend)
-    /// Have the state write what it has begun to save, on another thread if there is one, then say `saved`.
+    /// Write the state's frozen changes, on another thread if possible, then reply `saved`.
     case save
     case send([RaftMessage])
     case answer(RequestID, RequestOutcome)
-    /// Say again what a request was answered with before. Whoever has it already need not be told.
+    /// Repeat a request's earlier response, for callers that have not received it.
     case answerAgain(RequestID, Answer)
-    /// The request waits for the end of this instance: whoever stops waiting is told.
+    /// The request awaits the end of this instance. A caller that times out is given its key.
     case awaits(RequestID, instance: Key)
-    /// Give this to the leader of another group. It may be lost: what must arrive is sent until it is acknowledged.
+    /// Send this to the leader of another group. It may be lost; transfers are resent until acknowledged.
     case forward(InternalCommand, to: GroupID)
     /// The role of this replica changed.
     case becameLeader(Term)
@@ -100,11 +101,11 @@ package enum ReplicaAction: Sendable {
     case readFailed(ReadRequestID)
     /// The members changed.
     case membersChanged(Membership)
-    /// What is quarantined changed: all of it, at most `ReplicaLimits.shownQuarantines`.
+    /// The quarantines have changed. Lists all of them, up to `ReplicaLimits.shownQuarantines`.
     case quarantinesChanged([QuarantineRecord])
-    /// What this names is quarantined by now, or gone: it is to blame for nothing any more.
+    /// Clear this crash mark: its item is quarantined or gone.
     case settled(ExecutionMark)
-    /// Tell every other member what is to be said of this one's state. It may be lost: what matters is said again.
+    /// Send this report to all other members. It may be lost; reports that matter are repeated.
     case tell(StateReport)
     /// Fetch another member's state and give it to `replaceState`.
     case repair(StateRepair)
@@ -112,32 +113,32 @@ package enum ReplicaAction: Sendable {
     case report(ReplicaReport)
 }
 
-/// Something an operator should know.
+/// An event to log for operators.
 package enum ReplicaReport: Hashable, Sendable {
-    /// Executing failed by a fault of ours.
+    /// An execution failed with an internal error.
     case fault(String)
-    /// Something is not executed any more until an operator looks at it.
+    /// An item is not executed again until an operator releases it.
     case quarantined(QuarantineRecord)
     case raftAlarm(String)
-    /// The disk is full; work goes on once there is space.
+    /// The disk is full; work continues once there is space.
     case outOfSpace(String)
     /// The state is wrong; it serves nothing until it is replaced.
     case stateDamaged(String)
     /// Members differ, and it is not settled whose state is right.
     case stateDoubted(String)
-    /// An entry was left out that a majority could not apply: work that was acknowledged may be undone.
+    /// An entry that a majority could not apply was skipped, which may undo acknowledged work.
     case entryVoided(LogIndex)
     /// The state was replaced, as of an entry.
     case stateRepaired(LogIndex)
 }
 
-/// Told around each execution, so that a crash can be blamed on its cause.
+/// Notified around each execution, so that a crash can be attributed to its cause.
 package protocol ExecutionMarker: AnyObject {
     func willExecute(_ mark: ExecutionMark)
     func didExecute()
 }
 
-/// A marker for places where the process is not to be survived.
+/// A marker that records nothing, for replicas that do not track crashes.
 package final class NoExecutionMarker: ExecutionMarker, Sendable {
     package init() {}
     package func willExecute(_ mark: ExecutionMark) {}
@@ -145,31 +146,31 @@ package final class NoExecutionMarker: ExecutionMarker, Sendable {
 }
 
 package struct ReplicaLimits: Hashable, Sendable {
-    /// Client commands that may wait; beyond it new ones are refused.
+    /// The most client commands that may wait. Further ones are refused.
     package var queuedCommands = 4_096
     /// For how long a save may hold a group up before commands are refused, in milliseconds.
     package var holdUpMilliseconds: Int64 = 1_000
     package var commandsPerBatch = 256
-    /// Events of a batch end it once they are this large.
+    /// A batch ends once its events reach this size.
     package var bytesPerBatch = 1 << 20
-    /// Batches whose entries may be on their way at the same time, and all of whose events take so many bytes. With
-    /// one every `openBatchMilliseconds`, these fill a round trip of about 30 ms.
+    /// The most uncommitted batches, and their total size. With one every `openBatchMilliseconds`, they fill a round
+    /// trip of about 30 ms.
     package var openBatches = 16
     package var openBytes = 4 << 20
-    /// Whether the events of large batches travel compressed.
+    /// Whether the events of large batches are compressed. This saves network and disk, not processor time.
     package var compressesEvents = true
-    /// A batch that is not full is executed beside others only so many milliseconds after the last one: until then it
-    /// is cheaper to wait for their commit, and for more commands.
+    /// While batches are open, a partial batch starts only this many milliseconds after the last. Until then it is
+    /// cheaper to wait for their commit, and for more commands.
     package var openBatchMilliseconds: Int64 = 2
-    /// Things due by time that one batch takes up.
+    /// The most due items in one batch.
     package var duePerBatch = 128
-    /// Units of work (`WorkBudget`) after which a batch takes up nothing more, and nothing more that happens by itself:
-    /// whoever comes next waits for no longer than these take.
+    /// The units of work (`WorkBudget`) after which a batch ends, and after which it takes no more background work.
+    /// They bound the wait of the next command.
     package var workPerBatch: Int64 = 2_000
     package var backgroundWorkPerBatch: Int64 = 500
-    /// Between two turns of a chain that is ahead of those who take its work.
+    /// The interval between the turns of a continuation that is ahead of its workers.
     package var aheadMilliseconds: Int64 = 200
-    /// What an instance may do by itself: at once, a second, and in all before an operator must decide.
+    /// An instance's background work: the burst, the sustained rate, and the total before it is quarantined.
     package var instanceBurst: Int64 = 10_000
     package var instanceWorkPerSecond: Int64 = 100
     package var instanceWorkInAll: Int64 = 15_000
@@ -179,42 +180,40 @@ package struct ReplicaLimits: Hashable, Sendable {
         instanceWorkPerSecond = budget.perSecond
         instanceWorkInAll = budget.total
     }
-    /// Quarantined things that are shown.
+    /// The most quarantined items that are listed.
     package var shownQuarantines = 1_000
-    /// Keys of clients that are kept, and for how long in milliseconds. None goes early: when there is no room, new
-    /// ones are refused.
+    /// How many idempotency keys are kept, and for how many milliseconds. None is evicted early: at the limit, new ones
+    /// are refused.
     package var rememberedKeys = 10_000_000
     package var rememberedMilliseconds: Int64 = 24 * 60 * 60 * 1_000
-    /// For how long receipts are kept for requests that a gateway may have to send again after a change of leader:
-    /// longer than any gateway tries. They go earlier when the gateway says that it has ended the request.
+    /// How long receipts are kept for requests that a gateway may resend after a leader change: longer than any gateway
+    /// retries. They are deleted earlier once the gateway reports the request finished.
     package var submissionMilliseconds: Int64 = 60_000
-    /// Requests that came away empty-handed and may wait.
+    /// The most long polls that may wait.
     package var parkedRequests = 10_000
-    /// For how long changes of the state rest in memory alone, in milliseconds, if nobody asks for them earlier.
+    /// How long changes stay unsaved, in milliseconds, unless something needs a save earlier.
     package var saveMilliseconds: Int64 = 5_000
-    /// The same while somebody reads what is saved without asking for more.
+    /// The same while there are stale reads.
     package var shownMilliseconds: Int64 = 1_000
-    /// Those who read what is saved and do ask for more share a save: the next one for them begins so many milliseconds
-    /// after the last one at the earliest.
+    /// The minimum interval between saves for linearizable reads, so that they share one.
     package var readMilliseconds: Int64 = 25
-    /// How long a leader's notice of a commit may wait for entries to go along with, in milliseconds; 0 sends it at
-    /// once.
+    /// How long a commit notice may wait for the next entries, in milliseconds; 0 sends it at once.
     package var commitNoticeMilliseconds: Int64 = 0
-    /// Finished instances that one save removes from the state; and the time to the next save while half as many wait,
-    /// in milliseconds.
+    /// The most archived instances that one save removes, and the milliseconds to the next save while half as many
+    /// wait.
     package var archivedPerSave = 8_192
     package var archivingMilliseconds: Int64 = 100
-    /// For how long a new leader leaves to clients what was lent to them, though its time is over, in milliseconds:
-    /// they could reach nobody meanwhile.
+    /// For how many milliseconds a new leader does not end expired leases, since clients could reach no leader
+    /// meanwhile.
     package var leaseGraceMilliseconds: Int64 = 0
-    /// How often a leader has the members' states compared, in milliseconds; 0 never does.
+    /// The interval between digest checks, in milliseconds; 0 disables them.
     package var checkMilliseconds: Int64 = 1_000
-    /// A step that has applied entries of so many bytes ends. They are compressed: this is some hundred instances.
+    /// A step ends after applying this many bytes of entries. They are compressed, so this is a few hundred instances.
     package var appliedBytesPerStep = 32 << 10
-    /// Reads and changes of members that may wait.
+    /// The most reads and membership changes that may wait.
     package var waitingReads = 16_384
     package var waitingChanges = 64
-    /// Mistakes to make on purpose; only the simulator sets any.
+    /// Deliberate bugs, which only the simulator sets.
     package var plantedDefects: PlantedReplicaDefects = []
 
     package init() {}

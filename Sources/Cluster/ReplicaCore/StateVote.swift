@@ -2,14 +2,14 @@ package import Identifiers
 package import RaftCore
 package import StateMachine
 
-/// What a member of a group says of its own state.
+/// A member's report on its own state.
 package struct StateReport: Hashable, Sendable {
     package enum Finding: Hashable, Sendable {
-        /// What the state comes to right after the entry at `index`, which asked for it.
+        /// The digest right after the check entry at `index`.
         case digest(StateDigest)
-        /// The state cannot take the events of the entry at `index`.
+        /// The entry at `index` cannot be applied.
         case inapplicable
-        /// The member's program knows all kinds of events up to this feature level. Nothing to vote about.
+        /// The member's binary supports this feature level. Not part of any vote.
         case supports(FeatureLevel)
     }
 
@@ -22,23 +22,23 @@ package struct StateReport: Hashable, Sendable {
     }
 }
 
-/// Settles by majority whose state is right, when replicas of a group differ: nobody's state is right by office, the
-/// leader's neither. A pure value; every member has one and comes to the same result from the same reports.
+/// Decides by majority whose state is right when a group's replicas differ. No state is trusted by default, not even
+/// the leader's. A pure value: every member has one, and reaches the same result from the same reports.
 ///
-/// Members report at *check entries* of the log what their state comes to there, and at once when they cannot apply an
-/// entry. A majority is one of all voters that were members at that index, whether they answer or not: until enough
-/// have answered nothing follows. Learners are judged, but do not count.
+/// Members report their digests at *check entries* of the log, and report at once when they cannot apply an entry. The
+/// majority is that of all voters at that index, whether they respond or not, so nothing is decided until enough have
+/// responded. Learners are judged, but do not vote.
 package struct StateVote: Sendable {
-    /// What follows for this member. What concerns a check is said once; `mustVoid`, and being outvoted by members that
-    /// cannot apply an entry, is said with each report until it is so no longer.
+    /// The consequence for this member. A check's verdict is returned once. `mustVoid`, and being outvoted by members
+    /// that cannot apply an entry, are returned with every report while they hold.
     package enum Verdict: Hashable, Sendable {
         /// Its state is that of the majority.
         case confirmed(LogIndex)
-        /// The majority, of which these are members, has another state.
+        /// The majority, which includes these members, has another state.
         case outvoted(LogIndex, by: [NodeID])
         /// A majority, this member included, cannot apply the entry: it is to be voided.
         case mustVoid(LogIndex)
-        /// Members differ, and it is open which state has a majority.
+        /// Members differ, and no state has a majority yet.
         case doubted(LogIndex)
         /// All voters have answered, and no state has a majority.
         case split(LogIndex)
@@ -51,7 +51,7 @@ package struct StateVote: Sendable {
 
     private struct Round {
         var index: LogIndex
-        /// The members at that index; nil before this member has got there.
+        /// The members at that index; nil until this member has reached it.
         var members: ClusterConfiguration?
         /// Sorted by node.
         var digests: [(node: NodeID, digest: StateDigest)] = []
@@ -67,7 +67,7 @@ package struct StateVote: Sendable {
     /// The entry that a member cannot apply, by its last report; sorted by node.
     private var blocks: [(node: NodeID, index: LogIndex)] = []
     private var voidedIndex = LogIndex.zero
-    /// Up to here this member's state was replaced: what it said before says nothing of the new one.
+    /// This member's state was replaced at this index, so its earlier reports no longer apply.
     private var floor = LogIndex.zero
 
     private let plantedDefects: PlantedReplicaDefects
@@ -77,12 +77,12 @@ package struct StateVote: Sendable {
         self.plantedDefects = plantedDefects
     }
 
-    /// What a member said its state comes to at a check; nil where it has not, or the check is forgotten.
+    /// A member's digest at a check; nil if it has not reported, or the check is forgotten.
     func digest(of node: NodeID, at index: LogIndex) -> StateDigest? {
         rounds.first { $0.index == index }?.digest(of: node)
     }
 
-    /// Where a member says that it cannot go on; nil where it has not.
+    /// The entry that a member cannot apply; nil if it has reported none.
     package func block(of node: NodeID) -> LogIndex? { blocks.first { $0.node == node }?.index }
 
     /// Whether a voter has not answered the last check yet, or it was settled without a majority.
@@ -116,7 +116,7 @@ package struct StateVote: Sendable {
         return judge(members: members, latest: latest, applied: index.previous)
     }
 
-    /// Another member says something of its state.
+    /// Handles another member's report.
     ///
     /// - Parameters:
     ///   - members: those as of the last entry that this member has applied.
@@ -134,13 +134,13 @@ package struct StateVote: Sendable {
         return judge(members: members, latest: latest, applied: applied)
     }
 
-    /// An entry is void: who could not apply it goes on.
+    /// Records that an entry is void, which unblocks the members that could not apply it.
     package mutating func voided(_ index: LogIndex) {
         voidedIndex = max(voidedIndex, index)
         blocks.removeAll { $0.index <= index }
     }
 
-    /// This member has another state, as of an index.
+    /// Records that this member's state was replaced, as of an index.
     package mutating func replaced(at index: LogIndex) {
         floor = max(floor, index)
         blocks.removeAll { $0.node == own }
@@ -148,9 +148,9 @@ package struct StateVote: Sendable {
         for position in rounds.indices { rounds[position].digests.removeAll { $0.node == own } }
     }
 
-    // MARK: Keeping
+    // MARK: Bookkeeping
 
-    /// Where the round of an index is, which is made if it is new; nil for one that is too old.
+    /// The position of an index's round, which is created if it is new; nil if it is too old.
     private mutating func place(of index: LogIndex) -> Int? {
         if let known = rounds.firstIndex(where: { $0.index == index }) { return known }
         if rounds.count >= StateVote.roundLimit, let oldest = rounds.first?.index, index < oldest { return nil }
@@ -171,7 +171,7 @@ package struct StateVote: Sendable {
             blocks.insert((node, report.index), at: position)
         case .supports: return
         case .digest(let digest):
-            // Whoever has got past an entry can apply it, or has a state of somebody who could.
+            // A member that has passed an entry has applied it, or got a state that includes it.
             blocks.removeAll { $0.node == node && $0.index <= report.index }
             guard let place = place(of: report.index) else { return }
             if !plantedDefects.contains(.checkVotesCountedTwice) { rounds[place].digests.removeAll { $0.node == node } }
@@ -215,9 +215,9 @@ package struct StateVote: Sendable {
         guard !round.isSettled, round.index > floor else { return nil }
         let ownDigest = round.digest(of: own)
         let isBlocked = block(of: own).map { $0 <= round.index } ?? false
-        // Before this member has got there it does not know whom to ask.
+        // Until this member has reached the check, it does not know the voters.
         guard ownDigest != nil || isBlocked else { return nil }
-        // Who is stuck never gets there by itself: it goes by what the log says of the members since.
+        // A blocked member never reaches the check, so it uses the latest members in the log.
         let members = round.members ?? latest
         for (_, digest) in round.digests {
             let result = members.quorum.result { round.digest(of: $0) == digest }
@@ -239,7 +239,7 @@ package struct StateVote: Sendable {
         return .split(round.index)
     }
 
-    /// The planted mistake: reports are counted in place of members.
+    /// The planted bug: counts reports instead of members.
     private func countsReports(of digest: StateDigest, in round: Round, _ members: ClusterConfiguration) -> Bool {
         guard plantedDefects.contains(.checkVotesCountedTwice) else { return false }
         return 2 * round.digests.count { $0.digest == digest } > members.voters.count

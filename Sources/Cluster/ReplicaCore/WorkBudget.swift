@@ -1,27 +1,27 @@
 import Identifiers
 import StateMachine
 
-/// What a payer may do by itself: an instance with all that it called goes on with chains and takes its timers. What
-/// clients ask for is theirs to bound.
+/// Limits the background work of each payer: an instance and all that it called, with their continuations and timers.
+/// Work that clients request is not limited here.
 ///
-/// An account fills with what is done and drains with time. Above its burst it rests until it has drained; whoever
-/// keeps it from ever being empty comes to the end of the budget and needs an operator. The accounts are the leader's
-/// own: another leader begins anew, which gives a run-away one more budget and needs no word in the log. That a budget
-/// is used up is an event.
+/// An account is a leaky bucket: work fills it and time drains it. Above its burst the payer is throttled. If the
+/// account never empties, the budget runs out and an operator must decide. Accounts live only in the leader's memory,
+/// which keeps them out of the log; a new leader gives a runaway instance one more budget. An exhausted budget is
+/// recorded by an event.
 ///
-/// Work that is known to end, such as that of a loop over a list, comes on top of what an account may hold, but no more
-/// of it than `allowance` until the account has been empty: a run-away may begin such loops again and again.
+/// Work that is known to end, such as a loop over a list, raises the account's limits, but by at most `allowance` until
+/// the account empties, because a runaway instance may start such loops repeatedly.
 ///
-/// A unit is one of the machine (`ProcessingResult.work`) or 256 bytes of events, whichever is more.
+/// A command costs its machine units (`ProcessingResult.work`) or one unit per 256 bytes of events, whichever is more.
 struct WorkBudget {
     struct Limits: Hashable, Sendable {
-        /// Units at once without rest.
+        /// The units allowed without throttling.
         var burst: Int64 = 10_000
-        /// Units a second that drain.
+        /// The drain rate, in units a second.
         var perSecond: Int64 = 100
         /// Units without an account ever being empty, after which an operator must decide.
         var total: Int64 = 15_000
-        /// Units of work known to end, in one account at the same time.
+        /// The largest allowance of one account for work that is known to end.
         var allowance: Int64 = 2_000_000
     }
 
@@ -34,7 +34,7 @@ struct WorkBudget {
         /// In units.
         var allowance: Int64 = 0
 
-        /// Begins anew when it has drained.
+        /// Resets the totals once the account has drained.
         mutating func settle() {
             guard level == 0, total > 0 else { return }
             total = 0
@@ -42,7 +42,7 @@ struct WorkBudget {
         }
     }
 
-    /// More accounts than this are not kept: the emptiest go.
+    /// The most accounts that are kept. The emptiest are evicted.
     static let accountLimit = 10_000
     private static let thousand: Int64 = 1_000
     static let bytesPerUnit = 256
@@ -54,10 +54,10 @@ struct WorkBudget {
 
     init(_ limits: Limits) { self.limits = limits }
 
-    /// Units of one command.
+    /// The cost of one command, in units.
     static func cost(work: Int, bytes: Int) -> Int64 { Int64(max(1, work, bytes / bytesPerUnit)) }
 
-    /// - Returns: whether the budget is used up: nothing more is to be done without an operator.
+    /// - Returns: whether the budget is exhausted, so that the payer needs an operator.
     mutating func charge(_ payer: Payer, _ cost: Int64, now: GroupTime) -> Bool {
         var account = settledAccount(payer, now)
         account.level += cost * WorkBudget.thousand
@@ -67,7 +67,7 @@ struct WorkBudget {
         return account.total > limits.total + account.allowance
     }
 
-    /// Work has begun that takes up to so many units and then ends.
+    /// Grants an allowance for work that will end after at most this many units.
     mutating func allow(_ payer: Payer, _ units: Int64, now: GroupTime) {
         var account = settledAccount(payer, now)
         account.allowance = min(limits.allowance, account.allowance + min(units, limits.allowance))
@@ -97,7 +97,7 @@ struct WorkBudget {
         account.updated = max(account.updated, now)
     }
 
-    /// Until when a payer rests; nil when it may work.
+    /// Until when a payer is throttled; nil if it may work.
     mutating func restEnd(_ payer: Payer, now: GroupTime) -> GroupTime? {
         guard resting.contains(payer), var account = accounts[payer] else { return nil }
         drain(&account, now)
@@ -112,10 +112,10 @@ struct WorkBudget {
 
     var isAnyResting: Bool { !resting.isEmpty }
 
-    /// When the first that rests may work again; nil when none rests.
+    /// When the first throttled payer may work again; nil if none is throttled.
     mutating func nextRestEnd(now: GroupTime) -> GroupTime? { resting.compactMap { restEnd($0, now: now) }.min() }
 
-    /// An operator decided: it may go on with a new budget.
+    /// Gives a payer a new budget.
     mutating func forget(_ payer: Payer) {
         accounts[payer] = nil
         resting.remove(payer)
@@ -133,7 +133,7 @@ struct WorkBudget {
             accounts[payer] = drained.level > 0 ? drained : nil
         }
         guard accounts.count >= WorkBudget.accountLimit else { return }
-        // Which ones of the same level go does not show outside: none of them rests.
+        // The choice among equal levels is not observable, since no throttled account is evicted.
         let levels = accounts.values.map(\.level).sorted()
         let least = levels[levels.count / 2]
         accounts = accounts.filter { $0.value.level > least || resting.contains($0.key) }

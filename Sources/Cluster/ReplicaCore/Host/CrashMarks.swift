@@ -2,7 +2,7 @@ package import Identifiers
 import RaftCore
 package import StateMachine
 
-/// What ended processes, and how often.
+/// An item whose execution crashed a process, and how often it did.
 package struct CrashRecord: Hashable, Sendable {
     package var group: GroupID
     package var mark: ExecutionMark
@@ -15,11 +15,10 @@ package struct CrashRecord: Hashable, Sendable {
     }
 }
 
-/// What has ended processes of the cluster, as far as a node knows: one poisoned command or timer is put aside after
-/// its second crash, wherever that was (`docs/internals/commands.md`). Nothing is forgotten before it is quarantined by
-/// a committed event.
+/// The cluster's crash records as known to one node. A command or timer is quarantined after its second crash on any
+/// node (`docs/internals/commands.md`). A record is kept until its quarantine is committed.
 package struct CrashMarks: Sendable {
-    /// How often a command may end processes before it is put aside.
+    /// The number of crashes that leads to quarantine.
     package static let limit = 2
 
     private struct Subject: Hashable {
@@ -27,17 +26,17 @@ package struct CrashMarks: Sendable {
         var mark: ExecutionMark
     }
 
-    /// What has ended this node's process.
+    /// This node's crash records.
     package private(set) var own: [CrashRecord]
     private var others: [NodeID: [CrashRecord]] = [:]
     private var reported: Set<Subject> = []
 
     package init(own: [CrashRecord]) { self.own = own }
 
-    /// Takes note of what has ended the process of another node.
+    /// Replaces another node's crash records.
     package mutating func note(_ records: [CrashRecord], of node: NodeID) { others[node] = records }
 
-    /// What is to be put aside and was not reported yet, with what each group's replica is to be told.
+    /// Returns an input for each item that has newly reached the limit, with its group.
     package mutating func takeGuilty() -> [(group: GroupID, input: ReplicaInput)] {
         var crashes: [Subject: Int] = [:]
         var order: [Subject] = []
@@ -55,7 +54,7 @@ package struct CrashMarks: Sendable {
         }
     }
 
-    /// It is quarantined by a committed event, or gone: it is to blame for nothing any more.
+    /// Clears a mark once its quarantine is committed or its item is gone.
     package mutating func settle(_ mark: ExecutionMark, group: GroupID) {
         let isSettled: (CrashRecord) -> Bool = { $0.group == group && $0.mark == mark }
         own.removeAll(where: isSettled)

@@ -1,6 +1,6 @@
 extension GroupHost {
-    /// Brings the state up to the log and takes the lead, as the only voter may at once. Nothing is executed yet: what
-    /// is due, or would go on for ever, must not keep the node from being there for its callers.
+    /// Replays the log and, if this is the only voter, becomes leader. Executes nothing yet: a backlog or an endless
+    /// loop must not keep the node from starting to serve.
     ///
     /// - Parameter run: steps until there is nothing more to do.
     package func begin(_ run: () throws -> Void) rethrows {

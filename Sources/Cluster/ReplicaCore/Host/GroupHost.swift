@@ -2,39 +2,39 @@ package import Identifiers
 package import RaftCore
 import StateMachine
 
-/// A replica and what surrounds it on its node: the order of work for the log and what found no space, ticks and
-/// pauses, checkpoints, how far the log may be cut, when a follower is offered another snapshot, and the repair of a
-/// wrong state. Inputs with the time in, actions out; driven by the group's thread, and by the simulator.
+/// The pure logic around a replica: ordering and retrying log writes, ticks and pauses, checkpoints, log compaction,
+/// snapshot retries and the repair of a damaged state. Takes inputs and the time, and returns actions. Driven by the
+/// group's thread and by the simulator.
 package final class GroupHost {
     package let replica: Replica
     package var timing: HostTiming
     var log = LogQueue()
-    /// What came of the actions of the last step, with which the next one begins.
+    /// The results of the last step's actions, which the next step processes first.
     private var results: [HostInput] = []
-    /// What the replica is given with the next step.
+    /// Inputs for the replica's next step.
     var following: [ReplicaInput] = []
     var actions: [HostAction] = []
     var now: WallTime
-    /// When all that was to be done was done.
+    /// When the last step finished.
     var lastRest: WallTime
-    /// When the next tick is due: in seconds while the replica sleeps. Whoever is busy must let others see the replica
-    /// by then.
+    /// When the next tick is due, which is seconds away while the replica sleeps. A busy driver must publish the
+    /// replica's state by then.
     package private(set) var nextTick: WallTime
     var nextSurvey: WallTime
-    /// Whether callers wait who were accepted while this node led.
+    /// Whether callers are still waiting that this node accepted as leader.
     var hasLostLeadership = false
-    /// What a leader knew of the members at the last tick.
+    /// The leader's view of its peers at the last tick.
     package private(set) var peers: [PeerStatus] = []
-    /// Since when a follower has been waiting for a snapshot, and when any has last asked for a part of one.
+    /// Since when each follower has waited for a snapshot, and when any of them last requested a part of one.
     var snapshotWaits: [NodeID: WallTime] = [:]
     var lastSnapshotRead = WallTime.min
     var checkpoint = Checkpoint.none
-    /// Another member's state that is here, in place of a damaged one.
+    /// The fetched replacement for a damaged state.
     var fetched: FetchedState?
 
     enum Checkpoint {
         case none
-        /// To be asked for as soon as the state is sound.
+        /// Requested as soon as the state is healthy.
         case wanted
         case underWay
     }
@@ -66,16 +66,16 @@ package final class GroupHost {
     /// Whether `step` should be called again once the actions of the last one are carried out.
     package var hasWorkLeft: Bool { !results.isEmpty || !following.isEmpty || replica.hasWorkLeft }
 
-    /// When `step` should be called again without an input.
+    /// When `step` should be called again if no input arrives.
     package var wakeTime: WallTime {
         if !results.isEmpty { return now }
-        // While the log finds no space there is nothing else to wake up for.
+        // While the disk is full, only the retry and the tick matter.
         if let retry = log.retryTime, !log.isWriting { return min(nextTick, retry) }
         if hasWorkLeft { return now }
         return min(nextTick, replica.wakeTime ?? .max)
     }
 
-    /// Takes inputs, lets the replica decide, and returns what is to be done outside, in order.
+    /// Processes inputs, steps the replica, and returns the actions for the driver, in order.
     ///
     /// - Throws: what `Replica.step` throws.
     package func step(_ inputs: [HostInput], time: WallTime) throws -> [HostAction] {
@@ -84,7 +84,7 @@ package final class GroupHost {
         following = []
         replica.sleep.timing = timing.sleep
         if now - lastRest > timing.pause, !replica.isAlone, !replica.isAsleep {
-            // Whoever was stopped for so long cannot know whether it still leads.
+            // After such a pause, a leader cannot know whether it still leads.
             act(.report(.paused(now - lastRest)))
             given.insert(.resumed, at: 0)
         }
@@ -102,14 +102,14 @@ package final class GroupHost {
         return actions
     }
 
-    /// The actions of the last step are carried out. A turn is made of steps that follow each other at once; it ends
-    /// when nothing is left to do, or when a tick is due: whoever always has work must still let others see how far it
-    /// is. What is left then is the beginning of the next turn, which comes at once.
+    /// Called after the last step's actions were performed. A turn is a series of back-to-back steps. It ends when no
+    /// work is left or a tick is due, so that a busy group still publishes its progress. Remaining work starts the next
+    /// turn at once.
     ///
     /// - Parameters:
-    ///   - results: what came of the actions.
-    ///   - isCheckpointDue: whether the stored state has grown so much that it wants a checkpoint.
-    /// - Returns: whether the turn goes on: the next step takes along what has arrived meanwhile.
+    ///   - results: the results of the actions.
+    ///   - isCheckpointDue: whether the state's write-ahead file needs a checkpoint.
+    /// - Returns: whether the turn continues. The next step also takes the inputs that have arrived meanwhile.
     package func finishStep(_ results: [HostInput], isCheckpointDue: Bool, time: WallTime) -> Bool {
         self.results += results
         if isCheckpointDue, checkpoint == .none { self.results.append(.checkpointDue) }
@@ -117,7 +117,7 @@ package final class GroupHost {
         return hasWorkLeft && time < nextTick
     }
 
-    /// All that was to be done is done. The time that it took was no pause.
+    /// Records the end of some work, so that its duration does not count as a pause.
     package func rested(time: WallTime) { lastRest = max(lastRest, time) }
 
     /// Brings the next tick forward to a grid that the groups of a node share, so that their heartbeats leave together.
@@ -145,7 +145,7 @@ package final class GroupHost {
         case .checkpointed: endCheckpoint()
         case .checkpointFailed(let reason):
             endCheckpoint()
-            // Nobody has been told what the page says: another member's state takes the place of this one.
+            // Nothing was served from the damaged page. Another member's state replaces this one.
             given.append(.damageFound(reason))
         case .surveyed(let survey): cutLog(survey)
         case .surveyDue: nextSurvey = now
@@ -163,7 +163,7 @@ package final class GroupHost {
             writeNext()
             return
         case .lostLeadership: hasLostLeadership = true
-        // Whatever is here was fetched for an earlier damage.
+        // A state fetched before now was for an earlier damage.
         case .repair: fetched = nil
         default: break
         }
@@ -185,7 +185,7 @@ package final class GroupHost {
         return work
     }
 
-    /// Decides how far the log is cut, and whether the state lags behind on disk.
+    /// Decides how far to compact the log, and whether the state needs a sync.
     private func cutLog(_ survey: LogSurvey) {
         // A damaged database is left as it is.
         guard replica.damage == nil else { return }
@@ -202,14 +202,14 @@ package final class GroupHost {
         peers = replica.peers
         giveUpSnapshots(&given)
         if hasLostLeadership, replica.role != .leader, !replica.hasOrphans {
-            // What they wait for will be answered by another leader, if at all.
+            // Only another leader can still answer them.
             hasLostLeadership = false
             act(.leadershipEnded)
         }
     }
 
-    /// A replica that sleeps is given no tick before its sleep ends, unless something is under way here that the driver
-    /// looks after with its ticks.
+    /// A sleeping replica gets no tick until its sleep ends, unless work is in progress that the driver handles on
+    /// ticks.
     private func planTick() {
         if let end = replica.sleep.end, !hasWorkLeft, log.isEmpty, checkpoint == .none, !hasLostLeadership,
             replica.unsaved.saveTime == nil, !replica.unsaved.isUnderWay
@@ -220,8 +220,8 @@ package final class GroupHost {
         }
     }
 
-    /// A follower that dies while it fetches a snapshot says nothing more, and is sent nothing else until then. If
-    /// nobody has asked for anything for a while, it is offered one anew.
+    /// A follower that dies while fetching a snapshot never reports back, and is sent nothing else meanwhile. So the
+    /// snapshot counts as failed, and is offered again, if nobody has requested a part of it for a while.
     private func giveUpSnapshots(_ given: inout [ReplicaInput]) {
         for peer in peers {
             guard peer.state == .snapshot else {
@@ -236,7 +236,7 @@ package final class GroupHost {
         }
     }
 
-    /// Whether a follower is fetching a snapshot, so that it counts when one has last asked for a part.
+    /// Whether a follower is fetching a snapshot, so that `snapshotRead` inputs matter.
     package var isSnapshotOut: Bool { !snapshotWaits.isEmpty }
 
     // MARK: The stored state
@@ -257,11 +257,11 @@ package final class GroupHost {
         checkpoint = .none
     }
 
-    /// Puts a fetched state in the place of a wrong one, once the log has got as far.
+    /// Replaces a damaged state with the fetched one, once the log has reached its index.
     private func replaceState() {
         guard let state = fetched, !state.isBeingInstalled else { return }
         guard let damage = replica.damage else {
-            // A snapshot of the leader's was first.
+            // A snapshot from the leader has already replaced it.
             fetched = nil
             return act(.dropState)
         }

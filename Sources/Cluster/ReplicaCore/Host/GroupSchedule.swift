@@ -1,11 +1,11 @@
 package import Identifiers
 
-/// Which of the groups that share a thread are stepped next: those that were woken, in the order of their waking, and
-/// those whose time has come. Nothing here looks at a group that rests.
+/// Decides which of a thread's groups are stepped next: the woken ones in order, then those whose deadline has come.
+/// Idle groups cost nothing.
 package struct GroupSchedule: Sendable {
     private var ready: [GroupID] = []
     private var isReady: Set<GroupID> = []
-    /// A binary heap with the earliest time first, and where each group is in it.
+    /// A binary min-heap of deadlines, and each group's position in it.
     private var heap: [(time: WallTime, group: GroupID)] = []
     private var places: [GroupID: Int] = [:]
 
@@ -14,15 +14,15 @@ package struct GroupSchedule: Sendable {
     /// Whether a group is to be stepped whatever the time is.
     package var hasReady: Bool { !ready.isEmpty }
 
-    /// When there is something to do without anybody being woken.
+    /// The earliest time at which a group is due.
     package var wakeTime: WallTime { hasReady ? .min : heap.first?.time ?? .max }
 
-    /// The group is in the next round, once, behind those that were woken before it.
+    /// Adds the group to the end of the next round, unless it is already in it.
     package mutating func wake(_ group: GroupID) {
         if isReady.insert(group).inserted { ready.append(group) }
     }
 
-    /// The group is stepped at this time, instead of any that was named before, unless it is woken earlier.
+    /// Sets the group's deadline, replacing any earlier one.
     package mutating func rest(_ group: GroupID, until time: WallTime) {
         dropDeadline(of: group)
         places[group] = heap.count
@@ -35,8 +35,8 @@ package struct GroupSchedule: Sendable {
         if isReady.remove(group) != nil { ready.removeAll { $0 == group } }
     }
 
-    /// The groups of a round. Each is forgotten until it is woken or rests again, so one that always has work is
-    /// stepped no more often than any other that has some.
+    /// Removes and returns the groups of a round. Each must be woken or get a deadline again, so a busy group is
+    /// stepped no more often than any other with work.
     package mutating func takeDue(now: WallTime) -> [GroupID] {
         while let first = heap.first, first.time <= now {
             dropDeadline(of: first.group)
@@ -60,7 +60,7 @@ package struct GroupSchedule: Sendable {
         settle(place)
     }
 
-    /// Moves an element up or down to where it belongs.
+    /// Restores the heap order by sifting an element up or down.
     private mutating func settle(_ start: Int) {
         var place = start
         while place > 0, precedes(place, (place - 1) / 2) { place = move(place, to: (place - 1) / 2) }

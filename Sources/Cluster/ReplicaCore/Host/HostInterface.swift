@@ -2,11 +2,11 @@ package import Identifiers
 package import RaftCore
 package import StateMachine
 
-/// What goes into a `GroupHost`.
+/// An input of a `GroupHost`.
 package enum HostInput {
     case replica(ReplicaInput)
 
-    // How what it asked for went.
+    // Results of its actions.
 
     /// The log work is durable.
     case written
@@ -18,50 +18,50 @@ package enum HostInput {
     /// The stored state is damaged.
     case checkpointFailed(String)
     case surveyed(LogSurvey)
-    /// The state that was fetched in place of a damaged one is open, and the log names it.
+    /// The replacement for a damaged state is open, and the log names it.
     case stateInstalled(any TransactionalState)
-    /// It cannot be used. `isDamaged` tells that its sender is to blame, and not this node's disk.
+    /// The replacement cannot be used. `isDamaged` blames its sender rather than this node's disk.
     case stateRefused(isDamaged: Bool)
 
-    // What comes by itself.
+    // Unsolicited inputs.
 
-    /// The stored state has grown so much that it wants a checkpoint.
+    /// The state's write-ahead file needs a checkpoint.
     case checkpointDue
-    /// Another member's state is here, as of this entry, in place of a damaged one.
+    /// A replacement for the damaged state, as of this entry, has been fetched.
     case stateFetched(LogIndex, from: NodeID)
     /// A follower has asked for a part of a snapshot at this time.
     case snapshotRead(WallTime)
-    /// The log is to be looked at now, not only when its time has come.
+    /// Requests a survey of the log now, ahead of schedule.
     case surveyDue
 }
 
-/// What a `GroupHost` wants done, in order.
+/// An action that a `GroupHost` asks its driver to perform, in order.
 package enum HostAction {
-    /// What the replica wants done; never `persist`.
+    /// An action of the replica; never `persist`.
     case replica(ReplicaAction)
-    /// Make this durable as one unit, then say `written`, `installed` or `noSpace`. There is nothing else to write
-    /// until then.
+    /// Write this atomically and durably, then reply `written`, `installed` or `noSpace`. Only one write is outstanding
+    /// at a time.
     case write(LogWork)
-    /// Bring the stored state's changes together, then say `checkpointed` or `checkpointFailed`.
+    /// Checkpoint the state's write-ahead file, then reply `checkpointed` or `checkpointFailed`.
     case checkpoint
-    /// Say how far each of those is who need the log.
+    /// Report the positions of everything that needs the log.
     case survey
-    /// Have one of the next commits of the state synced.
+    /// Sync one of the state's next commits.
     case commitDurably
-    /// The log may lose all up to this entry.
+    /// Compact the log through this entry.
     case cutLog(through: LogIndex)
-    /// Nothing will come any more of what clients gave to this node while it led.
+    /// The requests that this node accepted as leader will get no more responses.
     case leadershipEnded
-    /// Put the fetched state in place, then say `stateInstalled` or `stateRefused`.
+    /// Install the fetched state, then reply `stateInstalled` or `stateRefused`.
     case installState
-    /// The fetched state is of no use.
+    /// Discard the fetched state.
     case dropState
-    /// The replica works on another state now: the files of the one before may go.
+    /// The replica has switched to another state, so the old files may be deleted.
     case stateChanged
     case report(HostReport)
 }
 
-/// Something an operator should know of a host.
+/// An event to log for operators.
 package enum HostReport: Hashable, Sendable {
     /// The group's thread did not run for so many milliseconds.
     case paused(Int64)
@@ -72,28 +72,28 @@ package enum HostReport: Hashable, Sendable {
 /// One unit of work for the log.
 package struct LogWork: Hashable, Sendable {
     package var append: StorageAppend
-    /// The newest that is not on disk yet, of this piece or of an earlier one that needed no writing.
+    /// The newest hard state that is not on disk yet, from this work or from earlier work that needed no write.
     package var hardState: HardState?
 }
 
-/// How far those are who need the log.
+/// The positions of everything that needs the log.
 package struct LogSurvey: Hashable, Sendable {
     /// The state's last commit, and the last one that survives a power cut.
     package var saved: LogIndex
     package var durable: LogIndex
     /// All later entries are needed by the history.
     package var history: LogIndex
-    /// All later entries are needed by whoever gets a snapshot that is on its way, or being made.
+    /// All later entries are needed by the receivers of a snapshot that is being made or transferred.
     package var held: LogIndex
-    /// Of the log itself.
+    /// The log's first and committed indexes.
     package var first: LogIndex
     package var committed: LogIndex
-    /// Behind this entry the log takes no more than `tailBytes`.
+    /// The entries after this one take at most `tailBytes`.
     package var heaviest: LogIndex
     /// The last entry that cannot be read.
     package var damaged: LogIndex
 
-    /// More than this is not kept for followers that lag; so much may be on its way to one that does not.
+    /// The most log data that is kept for lagging followers. A healthy follower may have this much in flight.
     package static let tailBytes = 128 << 20
 
     package init(
@@ -116,13 +116,13 @@ package struct LogSurvey: Hashable, Sendable {
         self.damaged = damaged
     }
 
-    /// Up to which entry the log may be cut.
+    /// The entry through which the log may be compacted.
     ///
-    /// - Parameter tail: entries that are kept behind what is needed, for followers that lag.
-    /// - Returns: nil when that is not worth while.
+    /// - Parameter tail: how many extra entries to keep for lagging followers.
+    /// - Returns: nil if compaction is not worthwhile.
     package func cut(tail: UInt64) -> LogIndex? {
         let limit = min(durable, history, held)
-        // Nobody can be given a damaged entry: whoever lacks it needs a snapshot all the same.
+        // A damaged entry cannot be sent, so a follower that lacks it needs a snapshot anyway.
         if damaged >= first, damaged <= min(limit, committed) { return min(limit, committed) }
         let last = limit.rawValue > tail ? LogIndex(limit.rawValue - tail) : .zero
         let heavy = min(limit, heaviest)
@@ -132,19 +132,19 @@ package struct LogSurvey: Hashable, Sendable {
     }
 }
 
-/// Times in milliseconds, and what is kept.
+/// A host's intervals in milliseconds, and its log retention.
 package struct HostTiming: Hashable, Sendable {
-    /// The unit of Raft's times.
+    /// The length of a Raft tick.
     package var tick: Int64 = 50
-    /// Whoever did not run for this long waits a full election time-out, and does not trust that it leads.
+    /// After a pause this long, a replica waits a full election time-out and no longer assumes that it leads.
     package var pause: Int64 = 600
     /// How long a follower that was offered a snapshot may stay silent before it is offered another.
     package var snapshotPatience: Int64 = 15_000
-    /// How often the log is looked at, and a commit of the state synced.
+    /// The interval between surveys of the log, and between syncs of the state.
     package var survey: Int64 = 5_000
-    /// How long work for the log that found no space waits.
+    /// The delay before retrying a log write that found no space.
     package var fullLog: Int64 = 500
-    /// Entries that are kept behind what is needed, for followers that lag.
+    /// How many extra entries to keep for lagging followers.
     package var logTail: UInt64 = 4_096
     /// Nil keeps the group awake; set where there are several groups of instances. Group 0 never sleeps.
     package var sleep: SleepTiming?

@@ -1,4 +1,4 @@
-/// Whether a node may lead: several things may speak against it, each by itself.
+/// Whether a node may lead. Any one objection is enough to prevent it.
 package struct LeaderEligibility: Sendable {
     package enum Objection: Hashable, Sendable {
         /// The clock differs from the others'.
@@ -11,24 +11,24 @@ package struct LeaderEligibility: Sendable {
         case identity
     }
 
-    /// What a comparison of clocks has changed.
+    /// The result of a comparison of clocks.
     package struct ClockVerdict: Hashable, Sendable {
         /// How far this node is behind the median of all, in milliseconds.
         package var offset: Int64
         package var agrees: Bool
-        /// Whether an operator should hear of it.
+        /// Whether it should be logged.
         package var isNews: Bool
     }
 
-    /// A node that is further off than this, in milliseconds, may not lead; it may again once it is within half of it.
+    /// The largest clock offset, in milliseconds, at which a node may lead. It may lead again within half of it.
     private static let clockLimit: Int64 = 500
 
     private var objections: Set<Objection>
     /// Whether the clock was ever compared.
     package private(set) var isClockKnown: Bool
 
-    /// - Parameter isClockKnown: whether there is nobody to compare the clock with. Else this node does not lead until
-    ///   it has been: a group's time that was once too far ahead stands still until the others' clocks get there.
+    /// - Parameter isClockKnown: true if there are no peers. Otherwise the node does not lead until its clock has been
+    ///   compared, because group time that was pushed ahead stalls until the other clocks catch up.
     package init(isClockKnown: Bool) {
         self.isClockKnown = isClockKnown
         objections = isClockKnown ? [] : [.clock]
@@ -46,7 +46,7 @@ package struct LeaderEligibility: Sendable {
     /// Compares the clock with the others'.
     ///
     /// - Parameter offsets: how far each peer's clock is ahead of this node's, in milliseconds.
-    /// - Returns: what is to be done about the objection `clock`; nil when all stays as it is.
+    /// - Returns: the new verdict on the objection `clock`; nil if it is unchanged.
     package mutating func compareClocks(_ offsets: [Int64]) -> ClockVerdict? {
         let agreed = !objections.contains(.clock)
         let (offset, agrees) = Self.judge(offsets, agreed: agreed)

@@ -1,18 +1,18 @@
 package import Identifiers
 package import RaftCore
 
-/// Brings the lead of several groups to different nodes, so that all of them execute (`docs/internals/groups.md`). Each
-/// group has a voter that is meant to lead it, the voters taking turns in the order of the groups. Whoever leads it
-/// instead hands it over: one group at a time, and only to a node that can go on at once.
+/// Spreads the leadership of groups over the nodes, so that all of them execute (`docs/internals/groups.md`). Each
+/// group has a preferred leader, by default round-robin over its voters. Any other leader transfers leadership to it:
+/// one group at a time, and only if that node is up to date.
 package struct LeaderSpread: Sendable {
     /// A group that this node leads.
     package struct LedGroup: Hashable, Sendable {
         package var group: GroupID
         package var members: ClusterConfiguration
         package var commitIndex: LogIndex
-        /// How far the others are.
+        /// Each peer's match index.
         package var matches: [NodeID: LogIndex]
-        /// Who should lead it; nil lets the voters take turns.
+        /// The preferred leader; nil for round-robin.
         package var preferred: NodeID?
 
         package init(
@@ -33,32 +33,32 @@ package struct LeaderSpread: Sendable {
         var next = WallTime.min
     }
 
-    /// For so many milliseconds a group stays where it was elected.
+    /// Milliseconds for which a new leader keeps its group.
     package static let settling: Int64 = 10_000
-    /// Milliseconds between two hand-overs of a node; less for one that leads more than ten groups.
+    /// Milliseconds between two transfers by one node; less if it leads more than ten groups.
     package static let pause: Int64 = 1_000
-    /// After an attempt the next one for the same group waits so many milliseconds, and twice as long each time.
+    /// Milliseconds before retrying a group's transfer. Doubles with each attempt.
     package static let patience: Int64 = 60_000
     private static let longestPatience: Int64 = 3_600_000
-    /// Entries that a node may lack.
+    /// The most entries that the target may lag by.
     private static let lagLimit = 100
 
     private let node: NodeID
-    /// Since when this node leads.
+    /// Since when this node has led each group.
     private var since: [GroupID: WallTime] = [:]
     private var attempts: [GroupID: Attempts] = [:]
     private var lastStep = WallTime.min
 
     package init(node: NodeID) { self.node = node }
 
-    /// Who is meant to lead a group of instances; nil while its members change, and for one without voters.
+    /// The round-robin leader of a group of instances; nil while its members change, or if it has no voters.
     package static func leader(of group: GroupID, among members: ClusterConfiguration) -> NodeID? {
         guard !members.isJoint, !members.voters.isEmpty, group != .cluster else { return nil }
         return members.voters.sorted()[Int(group.rawValue - 1) % members.voters.count]
     }
 
     /// - Parameter led: all groups of instances that this node leads now.
-    /// - Returns: what to hand over to whom; nil if everything is as it should be, or has to wait.
+    /// - Returns: the next transfer; nil if none is needed or possible now.
     package mutating func next(_ led: [LedGroup], reach: MemberReach, now: WallTime) -> (group: GroupID, to: NodeID)? {
         let present = Set(led.map(\.group))
         since = since.filter { present.contains($0.key) }

@@ -1,13 +1,13 @@
 import Identifiers
 import RaftCore
 
-/// Work for the log, in order, one piece at a time. What found no space waits, and what comes after it waits behind it,
-/// even if that needs no space: acknowledging a later piece says that everything before it is durable as well.
+/// Orders log writes, one at a time. Work that found no space blocks all later work, even if that needs no space,
+/// because acknowledging a write implies that all earlier ones are durable.
 struct LogQueue {
     private(set) var works: [StorageAppend] = []
     /// Whether the first is being written.
     private(set) var isWriting = false
-    /// When what found no space is tried again; nil while there is space.
+    /// When to retry the work that found no space; nil while there is space.
     private(set) var retryTime: WallTime?
     /// A newer commit index that is not on disk. It needs no sync of its own, since it only shortens recovery: it goes
     /// along with the next entries.
@@ -17,17 +17,17 @@ struct LogQueue {
 
     mutating func append(_ work: StorageAppend) { works.append(work) }
 
-    /// What can go on now.
+    /// The work that can proceed now.
     struct Advance {
-        /// As good as durable without the disk.
+        /// Work that needs no write.
         var done: [StorageAppend] = []
         /// To be written next.
         var next: LogWork?
-        /// Whether everything is done that had to wait for space.
+        /// Whether all work that waited for space is now done.
         var hasSpaceAgain = false
     }
 
-    /// Takes what can be done without the disk, up to the first that cannot.
+    /// Dequeues the work that needs no write, up to the first that does.
     mutating func advance(now: WallTime) -> Advance {
         var advance = Advance()
         guard !isWriting, retryTime.map({ $0 <= now }) ?? true else { return advance }
@@ -45,12 +45,12 @@ struct LogQueue {
         return advance
     }
 
-    /// What was being written is durable.
+    /// Dequeues the work whose write has become durable.
     mutating func written() -> StorageAppend {
         precondition(isWriting, "nothing was being written")
         isWriting = false
         hardState = nil
-        // What waits behind it is tried at once.
+        // Retry the remaining work at once.
         if retryTime != nil { retryTime = .min }
         return works.removeFirst()
     }

@@ -1,9 +1,9 @@
 package import Identifiers
 
-/// Where a node stands and how much it should lead, as its operator says (`docs/internals/cluster.md`).
+/// A node's site and election priority, as configured by its operator (`docs/internals/cluster.md`).
 package struct NodeLabels: Hashable, Sendable {
     package static let priorities = 0...100
-    /// Those of a node that was given none.
+    /// The defaults.
     package static let standard = NodeLabels()
 
     /// Nodes of one site can fail together.
@@ -27,15 +27,15 @@ package struct NodeLabels: Hashable, Sendable {
     /// The form on disk and on the wire, like `50 north`.
     package var text: String { "\(priority)" + (site.map { " \($0)" } ?? "") }
 
-    /// Nil for text of another form.
+    /// Returns nil for malformed text.
     package init?(text: some StringProtocol) {
         let words = text.split(separator: " ", maxSplits: 1).map { String($0) }
         guard let priority = words.first.flatMap({ Int($0) }) else { return nil }
         self.init(site: words.dropFirst().first, priority: priority)
     }
 
-    /// Who should lead a group: the reachable voters of the highest priority take turns. Nil if all voters have the
-    /// same priority.
+    /// A group's preferred leader: round-robin over the reachable voters of the highest priority. Nil if all voters
+    /// have the same priority.
     package static func preferredLeader(
         of group: GroupID,
         voters: [NodeID],

@@ -1,11 +1,11 @@
 package import Identifiers
 
-/// Watches the other nodes for all groups that sleep: one sign of life between two nodes stands for all their
-/// heartbeats (`docs/internals/node.md`). What it returns is given to every replica of a group of instances.
+/// Detects silent nodes on behalf of all sleeping groups: one heartbeat between two nodes replaces those of all their
+/// groups (`docs/internals/node.md`). The returned inputs go to every replica of a group of instances.
 package struct NodePresence: Sendable {
-    /// A sign is sent as often as a heartbeat would be.
+    /// Node heartbeats are as frequent as Raft's.
     private static let signTicks: Int64 = 2
-    /// Less than an election time-out: a leader that is wrongly taken for silent has the rest of it to answer.
+    /// Less than an election time-out, so that a leader wrongly considered silent has the remainder to respond.
     package static let patienceTicks = 8
 
     private let tickLength: Int64
@@ -16,19 +16,19 @@ package struct NodePresence: Sendable {
     private var nextSign = WallTime.min
     private var nextLoss: [NodeID: WallTime] = [:]
 
-    /// - Parameter tick: the unit of Raft's times, in milliseconds.
+    /// - Parameter tick: the length of a Raft tick, in milliseconds.
     package init(tick: Int64) { tickLength = tick }
 
-    /// What a replica has missed that starts later than its node.
+    /// The inputs that a replica has missed if it starts after its node.
     package var reminders: [ReplicaInput] { silent.sorted().map { .peerSilent($0, ticks: 0) } }
 
-    /// A node's sign of life has come.
+    /// Records a node's heartbeat.
     package mutating func heard(_ node: NodeID, now: WallTime) -> [ReplicaInput] {
         lastHeard[node] = now
         return silent.remove(node) == nil ? [] : [.peerHeard(node)]
     }
 
-    /// The connection with a node has ended: whatever comes next may be another process.
+    /// Records a closed connection. The next one may come from another process.
     package mutating func disconnected(_ node: NodeID) -> [ReplicaInput] {
         lastHeard[node] = nil
         return silent.insert(node).inserted ? [.peerSilent(node, ticks: 0)] : []
@@ -37,10 +37,10 @@ package struct NodePresence: Sendable {
     /// Called about once a tick.
     ///
     /// - Parameter others: the other members of the cluster.
-    /// - Returns: what replicas are to know, and whether the others are to be sent a sign of life now.
+    /// - Returns: the inputs for the replicas, and whether to send heartbeats now.
     package mutating func tick(others: [NodeID], now: WallTime) -> (news: [ReplicaInput], isSignDue: Bool) {
         let patience = Int64(Self.patienceTicks) * tickLength
-        // Whoever did not run learns nothing from the silence of others.
+        // After a pause of this node, the silence of others means nothing.
         if let lastTick, now - lastTick >= patience { lastHeard = lastHeard.mapValues { _ in now } }
         lastTick = now
         for node in others where lastHeard[node] == nil && !silent.contains(node) { lastHeard[node] = now }
@@ -55,9 +55,9 @@ package struct NodePresence: Sendable {
         return (overdue.map { .peerSilent($0, ticks: Self.patienceTicks) }, isSignDue)
     }
 
-    /// Messages to a node were lost. Each group that sends to it finds that, and must not have all others told again.
+    /// Rate-limits reports of lost messages, which every group that sends to the node would repeat to all others.
     ///
-    /// - Returns: whether replicas are to be told.
+    /// - Returns: whether to notify the replicas.
     package mutating func noteLoss(to node: NodeID, now: WallTime) -> Bool {
         guard now >= nextLoss[node, default: .min] else { return false }
         nextLoss[node] = now + tickLength

@@ -1,15 +1,15 @@
 package import Identifiers
 
-/// Says where the replicas of groups ought to be, one small move at a time (`docs/internals/groups.md`): a learner is
-/// added, and when it has caught up it takes the place of a voter, or gets a vote of its own. Whoever asks again after
-/// each move, whatever else has happened meanwhile, comes to rest with every group on as many nodes as it should have,
-/// none of them leaving, over as many sites as there are, and with about as many replicas on each node.
+/// Plans the placement of replicas, one small move at a time (`docs/internals/groups.md`): a learner is added, and once
+/// it has caught up it replaces a voter or is promoted. Repeated calls converge, whatever happens in between: every
+/// group gets its replication factor, on no leaving node, over as many sites as possible, with about equally many
+/// replicas on each node.
 package struct PlacementPlanner: Sendable {
     package struct Node: Hashable, Sendable {
         package var id: NodeID
-        /// Where it stands; what is at one site may fail together. Empty for a cluster without names for that.
+        /// Nodes of one site may fail together. Empty in a cluster without sites.
         package var site: String
-        /// Whether it keeps replicas: one that is away for long, or is to be removed, does not.
+        /// Whether it keeps its replicas. False if it is lost or is being removed.
         package var isStaying: Bool
         /// Whether it can be given another replica now.
         package var takesReplicas = true
@@ -25,9 +25,9 @@ package struct PlacementPlanner: Sendable {
         package var id: GroupID
         package var voters: [NodeID]
         package var learners: [NodeID]
-        /// Learners that lack nothing to speak of.
+        /// Learners that have caught up.
         package var ready: Set<NodeID>
-        /// It is mended, but not moved for the sake of balance.
+        /// A pinned group is repaired, but not rebalanced.
         package var isPinned = false
         /// It cannot be changed now, and only counts as load.
         package var isStuck = false
@@ -53,7 +53,7 @@ package struct PlacementPlanner: Sendable {
     /// Voters that each group should have.
     private let factor: Int
 
-    /// - Parameter replicationFactor: 1 for a server alone, else 3 or 5.
+    /// - Parameter replicationFactor: 1 for a single server, else 3 or 5.
     package init(replicationFactor: Int) {
         precondition(replicationFactor > 0, "Expected at least one replica of each group")
         factor = replicationFactor
@@ -63,7 +63,7 @@ package struct PlacementPlanner: Sendable {
     package func nextMove(nodes: [Node], groups: [Group]) -> Move? {
         let survey = Survey(nodes: nodes, groups: groups)
         let groups = groups.filter { !$0.isStuck }.sorted { $0.id < $1.id }
-        // What was begun is ended first: never two groups at the same time.
+        // Finish the move in progress first: only one group moves at a time.
         if let group = groups.first(where: { !$0.learners.isEmpty }) { return goOn(group, survey) }
         for group in groups {
             if let move = mend(group, survey) { return move }
@@ -71,7 +71,7 @@ package struct PlacementPlanner: Sendable {
         return improve(groups, survey)
     }
 
-    // MARK: What was begun
+    // MARK: Moves in progress
 
     private func goOn(_ group: Group, _ survey: Survey) -> Move? {
         guard let learner = group.learners.min(), survey.isStaying(learner) else {
@@ -82,19 +82,19 @@ package struct PlacementPlanner: Sendable {
             return .replace(group.id, leaving, by: learner)
         }
         if group.voters.count < factor { return .promote(group.id, learner) }
-        // Whoever goes leaves the group at the most sites, and the node with the most to do.
+        // Replace the voter whose removal leaves the most sites, and then the one on the busiest node.
         let choices = group.voters.map { voter in
             (voter: voter, rank: survey.rank(of: group, without: voter, with: learner))
         }
         let present = survey.rank(of: group)
         guard let best = choices.min(by: { $0.rank < $1.rank }), best.rank < present else {
-            // What it was begun for has gone another way.
+            // The move is no longer an improvement.
             return .remove(group.id, learner)
         }
         return .replace(group.id, best.voter, by: learner)
     }
 
-    // MARK: What is wrong
+    // MARK: Repairs
 
     private func mend(_ group: Group, _ survey: Survey) -> Move? {
         let leaving = group.voters.filter { !survey.isStaying($0) }
@@ -107,7 +107,7 @@ package struct PlacementPlanner: Sendable {
             .map { .remove(group.id, $0) }
     }
 
-    // MARK: What could be better
+    // MARK: Rebalancing
 
     private func improve(_ groups: [Group], _ survey: Survey) -> Move? {
         for group in groups where group.voters.count == factor && !group.isPinned {
@@ -125,13 +125,13 @@ package struct PlacementPlanner: Sendable {
     }
 }
 
-/// What is known of the nodes.
+/// The nodes and their loads.
 private struct Survey {
-    /// How good a group's place is; less is better.
+    /// The quality of a group's placement; lower is better.
     struct Rank: Comparable {
-        /// Replicas that stand where another one stands.
+        /// The number of replicas that share a site with another.
         var sharedSites: Int
-        /// Squares of what all nodes have to do: a move to a node that has nearly as much is none.
+        /// The sum of the squared loads, so that a move to a nearly equally loaded node is no improvement.
         var load: Int
 
         static func < (left: Rank, right: Rank) -> Bool {
@@ -140,7 +140,7 @@ private struct Survey {
     }
 
     private let nodes: [NodeID: PlacementPlanner.Node]
-    /// Replicas by node, those apart that are only on their way.
+    /// The number of voting replicas on each node.
     private var loads: [NodeID: Int] = [:]
 
     init(nodes: [PlacementPlanner.Node], groups: [PlacementPlanner.Group]) {
@@ -157,7 +157,7 @@ private struct Survey {
         nodes.values.filter { $0.isStaying && $0.takesReplicas && !group.members.contains($0.id) }.map(\.id).sorted()
     }
 
-    /// The best of them for one more replica, whichever goes.
+    /// The best node for one more replica, regardless of which one is removed.
     func place(for group: PlacementPlanner.Group) -> NodeID? {
         let staying = group.voters.filter { isStaying($0) }
         return places(for: group).min { left, right in

@@ -1,32 +1,31 @@
 package import Identifiers
 package import RaftCore
 
-/// A snapshot that leaders offer to a replica, from the first offer until its state is in use.
+/// Tracks a snapshot offered to a replica, from the first offer until it is installed.
 ///
-/// What a snapshot holds is committed, so it stays true when the leader changes while it is fetched; only the message
-/// that offered it is worth nothing then. A snapshot that is here is therefore given to the replica in the name of the
-/// next leader that offers one, if it is ahead of what the replica has.
+/// A snapshot's content is committed, so it stays valid if the leader changes during the fetch; only the offering
+/// message becomes stale. A fetched snapshot is therefore passed to the replica under the next leader's offer, if it is
+/// ahead of the replica.
 package struct SnapshotArrival: Sendable {
     package enum Action: Hashable, Sendable {
-        /// Fetch its files from this node, then say `fetched` or `failed`. What has arrived of another may be of use.
+        /// Fetch its files from this node, then reply `fetched` or `failed`. Files of an earlier fetch may be reused.
         case fetch(Snapshot, from: NodeID)
-        /// All is here: give this to the replica.
+        /// The fetch is complete: pass this message to the replica.
         case post(RaftMessage)
-        /// The files are not needed any more: remove them, then say `removed`.
+        /// Delete the files, then reply `removed`.
         case remove
-        /// Tell a leader that it need not wait for what it has offered.
+        /// Notify a leader that its offer is declined.
         case decline(NodeID)
     }
 
     private enum Stage: Equatable {
         /// Next: failed, complete, posted; or fetching what another leader offers.
         case fetching
-        /// What has arrived is kept for the next offer. Next: fetching.
+        /// The partial download is kept for the next offer. Next: fetching.
         case failed
-        /// All is here; its leader leads no more. Next: posted, fetching.
+        /// Fetched, but its leader was deposed. Next: posted, fetching.
         case complete
-        /// The replica was told, at this turn, in the name of a leader of this term. Next: installing, posted,
-        /// complete.
+        /// Passed to the replica at this turn, under a leader of this term. Next: installing, posted, complete.
         case posted(turn: UInt64, term: Term)
         case installing
         /// It is not needed any more, and its files are being removed.
@@ -35,9 +34,9 @@ package struct SnapshotArrival: Sendable {
 
     private struct Incoming {
         var snapshot: Snapshot
-        /// Who sends the files.
+        /// The node that sends the files.
         var source: NodeID
-        /// The last offer of the latest leader that made one; nothing but its sender may be of use.
+        /// The latest leader's last offer. It may name another snapshot, in which case only its sender matters.
         var newest: RaftMessage
         var stage = Stage.fetching
 
@@ -55,7 +54,7 @@ package struct SnapshotArrival: Sendable {
         }
     }
 
-    /// After so many turns a replica has surely looked at what it was given before the first.
+    /// After this many turns, a replica has certainly processed an input.
     private static let settlingTurns: UInt64 = 3
 
     private var incoming: Incoming?
@@ -68,17 +67,17 @@ package struct SnapshotArrival: Sendable {
     /// Whether another leader offers something else than what is being fetched.
     package var isSuperseded: Bool { incoming?.isOther ?? true }
 
-    /// A leader has begun to make a snapshot up to an entry, which it will offer if all goes well.
+    /// Handles a leader's announcement that it is making a snapshot up to an entry.
     ///
-    /// - Returns: whether to fetch its files as they grow, in place of those of an earlier announcement. The next
-    ///   `fetch` takes over what has arrived.
+    /// - Returns: whether to prefetch its files, instead of those of an earlier announcement. The next `fetch` reuses
+    ///   them.
     package mutating func announced(_ index: LogIndex, committed: LogIndex) -> Bool {
         guard incoming == nil, index > committed else { return false }
         announcedIndex = index
         return true
     }
 
-    /// Whether the replica has got by itself to what was announced, so that its files can go. True once.
+    /// Whether the replica has reached the announced index by itself, so that the files can be deleted. True once.
     package mutating func outgrewAnnounced(committed: LogIndex) -> Bool {
         guard let index = announcedIndex, index <= committed else { return false }
         announcedIndex = nil
@@ -87,7 +86,7 @@ package struct SnapshotArrival: Sendable {
 
     /// A leader offers a snapshot.
     ///
-    /// - Parameter committed: how far the replica knows to be committed.
+    /// - Parameter committed: the replica's commit index.
     package mutating func offered(_ message: RaftMessage, committed: LogIndex) -> Action? {
         guard case .snapshot(let snapshot) = message.body else { return nil }
         let fresh = Incoming(snapshot: snapshot, source: message.from, newest: message)
@@ -107,8 +106,8 @@ package struct SnapshotArrival: Sendable {
         }
     }
 
-    /// Called now and then, unless the replica has taken the snapshot and only waits for its disk: by the next call it
-    /// has looked at what it was given.
+    /// Called periodically, unless the replica has accepted the snapshot and only waits for its disk. Between two calls
+    /// the replica has processed its inputs.
     package mutating func turned(committed: LogIndex) -> Action? {
         guard var known = incoming else { return nil }
         turns += 1
@@ -118,7 +117,7 @@ package struct SnapshotArrival: Sendable {
         case .posted, .failed, .complete: break
         }
         defer { incoming = known }
-        // The replica has got there by itself, or has taken no notice.
+        // The replica has caught up by itself, or has ignored the snapshot.
         if known.snapshot.metadata.index <= committed {
             known.stage = .leaving
             return .remove
@@ -128,9 +127,10 @@ package struct SnapshotArrival: Sendable {
         return known.newest.term > term ? known.post(turn: turns) : nil
     }
 
-    /// All is here. It is given to the replica at once, unless that knows of a later leader, which will make an offer.
+    /// Handles a completed fetch. Passes the snapshot to the replica at once, unless that knows of a later leader,
+    /// which will make its own offer.
     ///
-    /// - Parameter term: the replica's.
+    /// - Parameter term: the replica's term.
     package mutating func fetched(term: Term) -> Action? {
         guard var known = incoming else { return nil }
         defer { incoming = known }
@@ -138,7 +138,7 @@ package struct SnapshotArrival: Sendable {
         return known.newest.term >= term ? known.post(turn: turns) : nil
     }
 
-    /// It could not be fetched. What another leader has offered meanwhile is, now.
+    /// Handles a failed fetch. If another snapshot was offered meanwhile, fetches that one.
     package mutating func failed() -> Action? {
         guard var known = incoming else { return nil }
         defer { incoming = known }
@@ -150,9 +150,9 @@ package struct SnapshotArrival: Sendable {
         return .fetch(snapshot, from: known.source)
     }
 
-    /// The replica takes what it was given; more than once if there is no space for it at first.
+    /// Called when the replica installs the snapshot, repeatedly if the disk is full at first.
     ///
-    /// - Returns: whether that is here.
+    /// - Returns: whether its files are present.
     package mutating func take() -> Bool {
         switch incoming?.stage {
         case .posted, .installing:
@@ -165,7 +165,7 @@ package struct SnapshotArrival: Sendable {
     /// The state is in use.
     package mutating func installed() -> Action? {
         defer { incoming = nil }
-        // The leader waits for the snapshot that it has offered itself; it may go on from this one.
+        // Decline the latest leader's own offer, so that it continues from the installed snapshot.
         return incoming.flatMap { $0.isOther ? .decline($0.newest.from) : nil }
     }
 

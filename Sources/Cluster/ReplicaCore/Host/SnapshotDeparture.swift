@@ -1,24 +1,23 @@
 package import Identifiers
 package import RaftCore
 
-/// The snapshot that a replica offers to members that lag: when one is made, which one is offered, and how much of the
-/// log is kept for it.
+/// Manages the snapshot that a replica offers to lagging members: when to make one, which one to offer, and how much
+/// log to retain for it.
 ///
-/// To make one takes long, and so does fetching it; whoever has got it goes on with the log behind it. So one serves
-/// all who ask, as long as the log still follows upon it, and the log is kept from the moment the making begins.
+/// Making and fetching a snapshot are slow, and the receiver continues with the log after it. So one snapshot serves
+/// all followers while the log still continues from it, and the log is retained from the moment its making starts.
 package struct SnapshotDeparture: Sendable {
     package enum Action: Hashable, Sendable {
         case offer(Snapshot)
-        /// Make one of the present state, under this number, then say `made` or `failed`. There is none to offer until
-        /// then.
+        /// Make a snapshot with this number, then reply `made` or `failed`. None is offered until then.
         case make(UInt64)
-        /// The files of the one with this number are not needed any more.
+        /// Delete the files of the snapshot with this number.
         case remove(UInt64)
     }
 
     /// Times in milliseconds.
     package struct Timing: Hashable, Sendable {
-        /// How long the log is kept for a snapshot that nobody asks for any more: another follower may need it.
+        /// How long the log is retained for a snapshot that is no longer requested, in case another follower needs it.
         package var idle: Int64
         /// How long one that is being made waits for the history.
         package var historyPatience: Int64
@@ -31,7 +30,7 @@ package struct SnapshotDeparture: Sendable {
 
     private struct Making {
         var number: UInt64
-        /// The state was as far as this at least when the making began.
+        /// A lower bound of the state's index when the making started.
         var start: LogIndex
         /// Since when it has been waiting for the history.
         var waitStart: WallTime?
@@ -51,23 +50,22 @@ package struct SnapshotDeparture: Sendable {
 
     package init(timing: Timing = Timing()) { self.timing = timing }
 
-    /// When somebody has last asked for the snapshot that is here, or for a part of it.
+    /// When the current snapshot, or a part of it, was last requested.
     package var lastUse: WallTime? { present?.lastUse }
 
-    /// Entries after this one are needed by whoever fetches the snapshot that is here, or will fetch the one that is
-    /// being made.
+    /// The receivers of the current snapshot, or of the one being made, need the entries after this index.
     package func heldIndex(now: WallTime) -> LogIndex {
         let used = present.flatMap { now - $0.lastUse < timing.idle ? $0.snapshot.metadata.index : nil }
         return min(making?.start ?? .max, used ?? .max)
     }
 
-    /// Somebody needs a snapshot.
+    /// Handles a request for a snapshot.
     ///
     /// - Parameters:
-    ///   - index: the last entry that it must hold at least.
-    ///   - durable: how far the state is on disk, at least.
+    ///   - index: the lowest acceptable snapshot index.
+    ///   - durable: a lower bound of the state's durable index.
     ///   - isDamaged: whether the state is known to be wrong.
-    /// - Returns: nil when there is none to offer now.
+    /// - Returns: nil if there is none to offer now.
     package mutating func asked(
         atLeast index: LogIndex,
         durable: LogIndex,
@@ -81,15 +79,15 @@ package struct SnapshotDeparture: Sendable {
             return .offer(snapshot)
         }
         guard making == nil else { return nil }
-        // Receivers keep what they have of a snapshot under its name, which must not come again after a restart.
+        // Receivers keep partial downloads by snapshot name, so numbers must not repeat after a restart.
         lastNumber = max(lastNumber + 1, UInt64(clamping: now.rawValue))
         making = Making(number: lastNumber, start: durable)
         return .make(lastNumber)
     }
 
-    /// The state is copied, and the history is not as far yet.
+    /// Called while the history has not reached the state's position.
     ///
-    /// - Returns: whether to wait for it; else the making has to fail.
+    /// - Returns: whether to keep waiting. Otherwise the making must fail.
     package mutating func historyLags(number: UInt64, now: WallTime) -> Bool {
         guard var known = making, known.number == number else { return false }
         let start = known.waitStart ?? now
@@ -98,7 +96,7 @@ package struct SnapshotDeparture: Sendable {
         return now - start < timing.historyPatience
     }
 
-    /// The files are here. They take the place of those before, unless their state was replaced meanwhile.
+    /// Records a finished snapshot. It replaces the previous one, unless its state was replaced meanwhile.
     package mutating func made(_ snapshot: Snapshot, number: UInt64, now: WallTime) -> Action? {
         guard let known = making, known.number == number else { return .remove(number) }
         let old = present
@@ -107,9 +105,9 @@ package struct SnapshotDeparture: Sendable {
         return old.map { .remove($0.number) }
     }
 
-    /// It could not be made. The next one who asks has it tried again.
+    /// Records a failure. The next request tries again.
     ///
-    /// - Returns: whether that says something of the present state: the one before may have gone while it was copied.
+    /// - Returns: whether the failure concerns the current state. An earlier one may have been deleted during the copy.
     @discardableResult
     package mutating func failed(number: UInt64) -> Bool {
         guard making?.number == number else { return false }
@@ -117,17 +115,17 @@ package struct SnapshotDeparture: Sendable {
         return true
     }
 
-    /// Somebody asks for a part of a snapshot.
+    /// Records a request for a part of a snapshot.
     ///
-    /// - Returns: whether it is still here.
+    /// - Returns: whether the snapshot still exists.
     package mutating func read(number: UInt64, now: WallTime) -> Bool {
         guard present?.number == number else { return false }
         present?.lastUse = now
         return true
     }
 
-    /// The replica works on another state, and the files that were made of the one before have gone with it. That one
-    /// may have been wrong: what is still being made of it is not offered either.
+    /// Called when the replica's state was replaced, which deletes its snapshots. The old state may have been wrong, so
+    /// a snapshot still being made of it is not offered either.
     package mutating func replaced() {
         making = nil
         present = nil

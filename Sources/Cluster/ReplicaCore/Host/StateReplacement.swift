@@ -1,20 +1,20 @@
 package import Identifiers
 package import RaftCore
 
-/// The way to another member's state in place of a node's own, which is wrong: whom the node asks, when it asks again,
-/// and when it begins anew.
+/// Decides how a node with a damaged state gets another member's: whom to ask, when to ask again, and when to start
+/// over.
 ///
-/// A damaged replica serves nothing, so nobody is given up for good: the search ends when a state is here, or when the
-/// replica has got one by other means.
+/// A damaged replica serves nothing, so no member is excluded permanently. The search ends when a state has been
+/// fetched, or the replica has got one by other means.
 package struct StateReplacement: Sendable {
     package enum Action: Hashable, Sendable {
-        /// Say to this node what is wished for, then say `answered`; without an answer, after so many milliseconds.
+        /// Send the request to this node, then reply `answered`, at the latest after the time-out in milliseconds.
         case ask(NodeID, timeout: Int64)
-        /// Fetch what this node has offered, and say `failed` if that does not succeed. Else all is done.
+        /// Fetch this node's offer. Reply `failed` on failure; success ends the search.
         case fetch([UInt8], from: NodeID)
-        /// Say `turned` at this time.
+        /// Reply `turned` at this time.
         case wait(until: WallTime)
-        /// Nobody has had a state to give for long: an operator should know. Then say `failed`.
+        /// No member has offered a state for a long time. Report it to the operator, then reply `failed`.
         case giveUp
     }
 
@@ -22,13 +22,13 @@ package struct StateReplacement: Sendable {
     package struct Timing: Hashable, Sendable {
         /// How long others are asked before that counts as a failure.
         package var patience: Int64
-        /// How long each may take for its answer.
+        /// The time-out of each request.
         package var answer: Int64
-        /// How long they are left alone once all were asked: one may be making what is wished for.
+        /// The pause after all members were asked, since one may be making the snapshot.
         package var round: Int64
-        /// How long a node rests after a failure.
+        /// The back-off after a failure.
         package var rest: Int64
-        /// The rest doubles with each further failure, up to this.
+        /// The back-off doubles with each further failure, up to this.
         package var longestRest: Int64
 
         package init(
@@ -45,19 +45,19 @@ package struct StateReplacement: Sendable {
             self.longestRest = longestRest ?? rest
         }
 
-        /// How long to rest after a failure that follows so many others.
+        /// The back-off after a failure, given the number of earlier ones.
         package func backOff(earlierFailures: Int) -> Int64 {
             min(rest << Int64(min(earlierFailures, 20)), longestRest)
         }
     }
 
-    /// What every node is asked for.
+    /// The request sent to every node.
     package let wish: StateRequest
     private let node: NodeID
     /// Members whose state is known to be right; empty where any other will do.
     private let sources: [NodeID]
     private let timing: Timing
-    /// Who is asked, in turn, and which of them is next.
+    /// The peers to ask in turn, and the position of the next one.
     private var peers: [NodeID] = []
     private var place = 0
     /// Whose offer was fetched last.
@@ -79,12 +79,12 @@ package struct StateReplacement: Sendable {
         self.timing = timing
     }
 
-    /// Begins to ask.
+    /// Starts the search.
     ///
     /// - Parameter members: those of the group, as far as the node knows.
     package mutating func begin(members: [NodeID], now: WallTime) -> Action {
         peers = (sources.isEmpty ? members : sources).filter { $0 != node }
-        // Whose state could not be fetched or used has its next turn after all others: it may never succeed.
+        // Ask the source of the last failed attempt last, since it may never succeed.
         if let source = lastSource, let last = peers.firstIndex(of: source) {
             peers = Array(peers[(last + 1)...] + peers[...last])
         }
@@ -92,14 +92,14 @@ package struct StateReplacement: Sendable {
         return turned(now: now)
     }
 
-    /// Everybody was left alone for a while, and is asked once more.
+    /// Starts another round of requests after the pause.
     package mutating func turned(now: WallTime) -> Action {
         guard now < deadline else { return .giveUp }
         place = 0
         return askNext(now: now)
     }
 
-    /// - Parameter answer: nil when none has come.
+    /// - Parameter answer: nil after a time-out.
     package mutating func answered(_ answer: StateResponse?, now: WallTime) -> Action {
         if case .here(let offer)? = answer {
             lastSource = peers[place]
@@ -114,28 +114,28 @@ package struct StateReplacement: Sendable {
         return .ask(peers[place], timeout: timing.answer)
     }
 
-    /// There is no state yet, for whatever reason.
+    /// Records a failed attempt.
     ///
-    /// - Returns: when to say `rested`.
+    /// - Returns: when to call `rested`.
     package func failed(now: WallTime) -> WallTime { now + timing.backOff(earlierFailures: failures) }
 
-    /// Begins anew, with those who are members now.
+    /// Starts over with the current members.
     ///
-    /// - Parameter isDamaged: whether the replica still needs a state: a snapshot of its leader's may have come first.
-    /// - Returns: nil when all is done.
+    /// - Parameter isDamaged: whether the replica still needs a state. Its leader's snapshot may have arrived first.
+    /// - Returns: nil if the search is over.
     package mutating func rested(members: [NodeID], isDamaged: Bool, now: WallTime) -> Action? {
         failures += 1
         return isDamaged ? begin(members: members, now: now) : nil
     }
 }
 
-/// What a node asks others for whose own state is wrong.
+/// A node's request for a replacement of its damaged state.
 package struct StateRequest: Hashable, Sendable {
     /// Whose state is wanted.
     package enum Source: UInt8, Hashable, Sendable {
-        /// Only the leader's: nobody has said whose else is right.
+        /// Only the leader's, since no other state is known to be right.
         case leader
-        /// That of whoever is asked, for a majority has the same.
+        /// Any member's that is asked, because a majority agrees with it.
         case member
     }
 
@@ -148,32 +148,31 @@ package struct StateRequest: Hashable, Sendable {
         self.source = source
     }
 
-    /// What a member says that is asked for this.
+    /// A member's response to this request.
     ///
     /// - Parameters:
-    ///   - applied: how far its state is.
-    ///   - snapshot: the one that it offers, at least as far as wished for; nil while that is being made, which the
-    ///     question begins.
+    ///   - applied: its applied index.
+    ///   - snapshot: returns a recent enough snapshot, or starts making one and returns nil.
     package func answer(
         isLeader: Bool,
         isDamaged: Bool,
         applied: LogIndex,
         snapshot: () -> Snapshot?
     ) -> StateResponse {
-        // Where nobody has compared states, the leader's is taken for right.
+        // Without a comparison of states, the leader's is assumed to be right.
         guard !isDamaged, isLeader || source == .member else { return .notLeader }
-        // One that cannot be new enough is not begun.
+        // Do not start a snapshot that cannot be recent enough.
         guard applied >= atLeast, let snapshot = snapshot() else { return .notYet }
         return .here(snapshot.data)
     }
 }
 
-/// What a node says that is asked for its state.
+/// The response to a `StateRequest`.
 package enum StateResponse: Hashable, Sendable {
-    /// What the snapshot says of its files, and where they are.
+    /// The encoded offer of a snapshot.
     case here([UInt8])
-    /// It is being made, or the state is not that far.
+    /// The snapshot is being made, or the state has not reached the requested index.
     case notYet
-    /// The state is not one to be given away.
+    /// The state is damaged, or only the leader's was requested.
     case notLeader
 }

@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// What group 0 has sent to the groups of instances and they have not acknowledged, as one replica of group 0 has it.
+/// The transfers from group 0 that the groups of instances have not acknowledged, according to one replica of group 0.
 /// Every node has such a replica, so every leader can see whether its group is behind (`docs/internals/groups.md`).
 package struct ClusterBacklog: Hashable, Sendable {
     /// Sequences of the transfers to one group.
@@ -18,23 +18,23 @@ package struct ClusterBacklog: Hashable, Sendable {
         }
     }
 
-    /// For so many milliseconds a new leader waits for transfers that have not been passed over, but may be any moment.
+    /// Milliseconds that a new leader waits for transfers that have not been passed over, but may be at any moment.
     package static let leaderPatience: Int64 = 3_000
 
-    /// The entry of group 0 as of which this holds.
+    /// The index in group 0 that this backlog reflects.
     package var index = LogIndex.zero
-    /// Of the groups that lack something.
+    /// Only groups with unacknowledged transfers have a link.
     package var links: [GroupID: Link] = [:]
 
     package init() {}
 
-    /// Whether a group may lack something that clients were told the cluster has.
+    /// Whether a group may lack something that was acknowledged to clients.
     package func isBehind(_ group: GroupID) -> Bool { links[group].map { $0.oldest <= $0.passedOver } ?? false }
 
     /// Whether a new leader may execute commands.
     ///
     /// - Parameters:
-    ///   - sequence: the newest that was on its way when it began.
+    ///   - sequence: the newest transfer in flight when it became leader.
     ///   - waited: milliseconds since then.
     package func isUpToDate(_ group: GroupID, through sequence: Int64, waited: Int64) -> Bool {
         guard let link = links[group] else { return true }
@@ -44,8 +44,8 @@ package struct ClusterBacklog: Hashable, Sendable {
 
 /// Tells the leader of group 0 which groups not to wait for any longer.
 package struct LeaderlessGroups: Sendable {
-    /// A transfer is passed over when its group has had no leader for so many milliseconds since it was sent. So a
-    /// leader that is elected meanwhile either finds the transfer in the backlog, or is heard of in time.
+    /// A transfer is passed over once its group has had no leader for this many milliseconds since it was sent. A
+    /// leader elected meanwhile either finds the transfer in the backlog, or is reported in time.
     package static let patience: Int64 = 2_000
 
     private var waits: [GroupID: (sequence: Int64, since: WallTime)] = [:]

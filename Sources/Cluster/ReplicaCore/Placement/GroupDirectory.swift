@@ -1,15 +1,15 @@
 package import Identifiers
 package import RaftCore
 
-/// What a node has heard of all nodes and groups, itself included. It may be out of date: a request that goes to the
-/// wrong node is turned away there.
+/// The latest reports of all nodes and groups, including this node's. It may be out of date; a request routed to the
+/// wrong node is refused there.
 package struct GroupDirectory: Sendable {
-    /// A node that has said nothing for so many milliseconds is absent.
+    /// A node that has not reported for this many milliseconds is absent.
     package static let patience: Int64 = 3_000
 
     private struct ReceivedReport {
         var report: NodeReport?
-        /// Of its last report; without one, since when it is expected.
+        /// The time of its last report, or since when one is expected.
         var time: WallTime
         /// The groups in the report.
         var led: Set<GroupID> = []
@@ -30,14 +30,14 @@ package struct GroupDirectory: Sendable {
         }
     }
 
-    /// A node's process is surely gone.
+    /// Records that a node's process has certainly exited.
     package mutating func died(_ node: NodeID) { nodes[node]?.report = nil }
 
-    /// Time has moved on.
+    /// Expires old reports.
     ///
-    /// - Parameter members: those of the cluster.
+    /// - Parameter members: the cluster's members.
     package mutating func tick(members: [NodeID], now: WallTime) {
-        // Whoever did not run, or is cut off from most others, learns nothing from their silence.
+        // If this node was paused or is cut off from the majority, the silence of others means nothing.
         let wasPaused = self.now != .min && now - self.now > Self.patience
         let isDeaf = wasPaused || members.count(where: isPresent) * 2 < members.count
         self.now = now
@@ -48,7 +48,7 @@ package struct GroupDirectory: Sendable {
         }
     }
 
-    /// What a node said last; nil for one that is absent.
+    /// A node's latest report; nil if it is absent.
     package func report(of node: NodeID) -> NodeReport? { nodes[node]?.report }
     package func isPresent(_ node: NodeID) -> Bool { report(of: node) != nil }
 
@@ -58,7 +58,7 @@ package struct GroupDirectory: Sendable {
         return now - heard.time
     }
 
-    /// What the newest leader of a group has said, whether it still leads or not.
+    /// The report of a group's newest leader, whether or not it still leads.
     package subscript(group: GroupID) -> GroupReport? { groups[group]?.report }
 
     package func leader(of group: GroupID) -> NodeID? {
@@ -66,11 +66,11 @@ package struct GroupDirectory: Sendable {
         return heard.led.contains(group) ? leader : nil
     }
 
-    /// What a group's leader says; nil while it has none.
+    /// The report of a group's current leader; nil while it has none.
     package func current(_ group: GroupID) -> GroupReport? { leader(of: group) == nil ? nil : self[group] }
 
-    /// Whether a group serves nobody, so that no other node would be a better one to ask. Not one that is electing its
-    /// first leader since this node began to listen.
+    /// Whether a group is unavailable on all nodes. False for a group that is electing its first leader since this node
+    /// started.
     package func isDown(_ group: GroupID, members: ClusterConfiguration, reach: MemberReach) -> Bool {
         leader(of: group) == nil && (self[group] != nil || !reach.hasQuorum(members))
     }

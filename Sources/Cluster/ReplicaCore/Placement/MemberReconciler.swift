@@ -1,15 +1,15 @@
 package import Identifiers
 package import RaftCore
 
-/// Brings the members of a group to those that the placement table names. It remembers nothing: each step follows from
-/// the members as they are, so whoever leads next goes on where the last leader was interrupted.
+/// Reconciles a group's members with the placement table. It is stateless: each step follows from the current members,
+/// so the next leader continues where the last one stopped.
 package enum MemberReconciler {
-    /// The next thing that the leader of a group has to do; nil when there is nothing, or nothing yet. A replica
-    /// refuses a step that comes too early or would cost the majority, and is asked again later.
+    /// The next step for a group's leader; nil if there is none, or none yet. A replica refuses a step that is
+    /// premature or would lose the majority, and is asked again later.
     ///
     /// - Parameters:
-    ///   - reach: the leader, and who is alive.
-    ///   - address: where a member of the cluster is reached; nil for others.
+    ///   - reach: the leader and the live nodes.
+    ///   - address: returns a cluster member's address; nil for other nodes.
     package static func step(
         from members: ClusterConfiguration,
         to wanted: [NodeID],
@@ -21,7 +21,7 @@ package enum MemberReconciler {
             return .changeMembers(.remove(stray))
         }
         let surplus = members.voters.filter { !wanted.contains($0) }
-        // Before anything is copied: another leader would begin the copy anew.
+        // Transfer before anything is copied, because a new leader would restart the copy.
         if surplus == [reach.node], members.voters.count > 1 { return .transferLeadership(to: nil) }
         let others = surplus.filter { $0 != reach.node }
         let going = others.first { !reach.includes($0) } ?? others.first
@@ -36,6 +36,6 @@ package enum MemberReconciler {
 }
 
 extension ClusterConfiguration {
-    /// Whether these voters are all members that there are.
+    /// Whether the members are exactly these voters.
     package func consists(of wanted: [NodeID]) -> Bool { !isJoint && learners.isEmpty && voters == wanted }
 }

@@ -3,7 +3,7 @@ package import RaftCore
 package import Records
 import StateMachine
 
-/// What a leader says of its group to all nodes, also to those without a replica of it.
+/// A leader's report on its group to all nodes, including those without a replica of it.
 package struct GroupReport: Hashable, Sendable {
     package var group: GroupID
     package var term: Term
@@ -28,7 +28,7 @@ package struct GroupReport: Hashable, Sendable {
     }
 }
 
-/// How far a node is with making or fetching a snapshot of a group.
+/// A node's progress in making or fetching a group's snapshot.
 package struct CopyProgress: Hashable, Sendable {
     package var group: GroupID
     package var bytes: Int64
@@ -42,9 +42,10 @@ package struct CopyProgress: Hashable, Sendable {
     }
 }
 
-/// What each node of a cluster with several groups tells all others, twice a second and when its leadership changes.
+/// The report that each node sends to all others, twice a second and when its leadership changes. Used only with
+/// several groups.
 package struct NodeReport: Hashable, Sendable {
-    /// Of the placement table that it goes by.
+    /// The version of its placement table.
     package var version: Int64
     /// How many groups its searches cover, now and after any restart.
     package var visibleGroups: Int

@@ -8,7 +8,7 @@ package struct PlacementRefusal: Error, Hashable, Sendable {
     init(_ reason: String) { self.reason = reason }
 }
 
-/// What operators do to the table. Each of these may be repeated.
+/// Operators' changes to the table. Each is idempotent.
 extension PlacementSurvey {
     /// Adds one group, on the nodes with the fewest replicas, unless there are `total` already.
     package mutating func addGroup(upTo total: Int) throws(PlacementRefusal) {
@@ -62,7 +62,7 @@ extension PlacementSurvey {
         table[group] = row
     }
 
-    /// Has a node give up its replicas, or lets it have some again.
+    /// Starts or stops moving all replicas off a node.
     package mutating func drain(_ node: NodeID, isOn: Bool) throws(PlacementRefusal) {
         try checkMember(node)
         guard isOn else {
@@ -80,7 +80,7 @@ extension PlacementSurvey {
         table.draining.insert(node)
     }
 
-    /// Has a node give up its replicas before it is removed.
+    /// Starts moving all replicas off a node that is to be removed.
     package mutating func dismiss(_ node: NodeID) throws(PlacementRefusal) {
         for (group, row) in zip(table.groups, table.rows) where row.voters.contains(node) {
             let spares = spares(beside: row.voters)
@@ -100,7 +100,7 @@ extension PlacementSurvey {
         table.leaving.insert(node)
     }
 
-    /// Lets all groups move again; nil leaves a setting as it is.
+    /// Unpins all groups and changes the settings; nil leaves a setting unchanged.
     package mutating func balance(replicationFactor: Int?, replaceAfter: Int64?) throws(PlacementRefusal) {
         let (factor, delay) = (replicationFactor ?? table.replicationFactor, replaceAfter ?? table.replaceAfter)
         guard PlacementTable.replicationFactors.contains(factor) else {

@@ -3,30 +3,30 @@ package import StateMachine
 
 /// Moves of slots, and the draining of groups (`docs/internals/groups.md`).
 extension PlacementSurvey {
-    /// No more of the moves to come are shown.
+    /// The most planned moves that are shown.
     private static var shownSlotMoves: Int { 100 }
 
     private func slotPlanner(_ slots: SlotTable) -> SlotPlanner {
         SlotPlanner(slots, takers: table.groups.filter { !table.drainedGroups.contains($0) })
     }
 
-    /// The move that its group has to be asked for; nil once that has reported its end.
+    /// The move to request from its source group; nil once that has reported completion.
     package var slotMoveUnderWay: SlotMove? { table.slotMove.flatMap { slots.holds($0.run) ? $0 : nil } }
 
-    /// Where the slots are when the move under way is over.
+    /// The slot table after the current move.
     private var slotsAfterMove: SlotTable {
         var future = slots
         if let move = slotMoveUnderWay { future.learn(move.result) }
         return future
     }
 
-    /// Those under way included.
+    /// Includes the current move.
     package var slotsToMove: Int { (slotMoveUnderWay?.run.slots.count ?? 0) + slotPlanner(slotsAfterMove).slotsToMove }
 
-    /// The first of the moves that follow the one under way.
+    /// The first moves after the current one.
     package var plannedSlotMoves: [SlotMove] { slotPlanner(slotsAfterMove).moves(limit: Self.shownSlotMoves) }
 
-    /// The table with the next move of slots begun, or the last one struck out; nil if it stays as it is.
+    /// The table with the next slot move started, or the finished one cleared; nil if it is unchanged.
     package func afterNextSlotMove() -> PlacementTable? {
         guard slotMoveUnderWay == nil else { return nil }
         var next = table
@@ -48,7 +48,7 @@ extension PlacementSurvey {
         return draining.filter { shares[$0] == nil && slotMoveUnderWay?.target != $0 }.sorted()
     }
 
-    /// Has a group take no new instances and give up its slots, for good.
+    /// Permanently stops a group from getting new instances, and moves its slots away.
     package mutating func drain(group: GroupID) throws(PlacementRefusal) {
         guard group.rawValue != 1 else {
             throw PlacementRefusal(

@@ -2,10 +2,10 @@ package import Identifiers
 import RaftCore
 package import StateMachine
 
-/// The placement table beside what is known of nodes and groups. From these two follows what the leader of group 0
-/// writes into the table next, what operators are shown, and which replicas a node needs.
+/// Combines the placement table with the reports of nodes and groups. Decides the next version of the table, what
+/// operators are shown, and which replicas a node needs.
 package struct PlacementSurvey: Sendable {
-    /// A group changes its nodes.
+    /// A change of a group's nodes.
     package struct Move: Hashable, Sendable {
         package var group: GroupID
         package var from: [NodeID]
@@ -18,7 +18,7 @@ package struct PlacementSurvey: Sendable {
         }
     }
 
-    /// A move to a node that has been absent for so many milliseconds is given up; a restart takes less.
+    /// A move is abandoned if its target has been absent for this many milliseconds. A restart takes less.
     private static let targetPatience: Int64 = 30_000
     /// A voter that lacks more entries is catching up.
     private static let soundLag = 1_000
@@ -26,12 +26,12 @@ package struct PlacementSurvey: Sendable {
     private static let planLimit = 1_000
 
     package var table: PlacementTable
-    /// Those of group 0, learners included.
+    /// The members of group 0, learners included.
     package var members: [NodeID]
     package var directory: GroupDirectory
-    /// Of the nodes that have one. The replicas of a group are spread over them.
+    /// The site of each node that has one. A group's replicas are spread over the sites.
     package var sites: [NodeID: String] = [:]
-    /// Where group 0 knows the slots to be.
+    /// Group 0's slot table.
     package var slots: SlotTable
 
     /// - Parameter slots: nil while none has moved.
@@ -62,8 +62,8 @@ package struct PlacementSurvey: Sendable {
         table[group]?.voters.contains(node) ?? false || directory[group]?.members.allMembers.contains(node) ?? false
     }
 
-    /// Whether a group does without a node's replica, which has got as far as `applied`. All who remain must be there:
-    /// one that has missed the removal may still need this node's vote.
+    /// Whether a group no longer needs a node's replica, which has applied up to `applied`. All remaining voters must
+    /// be present: one that has missed the removal may still need this node's vote.
     package func canSpare(_ group: GroupID, on node: NodeID, applied: LogIndex) -> Bool {
         guard isCurrent, table[group] != nil, !needs(group, on: node), let report = directory.current(group) else {
             return false
@@ -73,7 +73,7 @@ package struct PlacementSurvey: Sendable {
 
     // MARK: Moves
 
-    /// Groups whose leader is still on the way to what the table says.
+    /// The groups whose members do not match the table yet.
     package var movesUnderWay: [Move] {
         zip(table.groups, table.rows).compactMap { group, row in
             guard let members = directory[group]?.members, !members.consists(of: row.voters) else { return nil }
@@ -81,10 +81,10 @@ package struct PlacementSurvey: Sendable {
         }
     }
 
-    /// Whether the copy for a group's new replica may take its time: the group has all its replicas without it, and
-    /// none of them is waiting for the same snapshot.
+    /// Whether the copy for a group's new replica may be throttled: the group is fully replicated without it, and no
+    /// voter waits for the same snapshot.
     ///
-    /// - Parameter node: the one that gets the copy; nil for whoever makes it.
+    /// - Parameter node: the receiver of the copy; nil when asking for its sender.
     package func mayThrottle(_ group: GroupID, to node: NodeID? = nil) -> Bool {
         guard let report = directory.current(group), let row = table[group] else { return false }
         let voters = report.members.allVoters
@@ -94,13 +94,13 @@ package struct PlacementSurvey: Sendable {
             && voters.allSatisfy { directory.isPresent($0) && report.lags[$0] ?? 0 <= Self.soundLag }
     }
 
-    /// How far the copy for a move is: at the node that gets it, else at the leader that makes it.
+    /// The progress of a move's copy: the receiver's, or else that of the leader making it.
     package func progress(of move: Move) -> CopyProgress? {
         let nodes = move.to + (directory.leader(of: move.group).map { [$0] } ?? [])
         return nodes.flatMap { directory.report(of: $0)?.copies ?? [] }.first { $0.group == move.group }
     }
 
-    /// The moves that follow those under way, if nothing else happens.
+    /// The moves after the current ones, if nothing else changes.
     package var plannedMoves: [Move] {
         var future = self
         var moves: [Move] = []
@@ -111,13 +111,13 @@ package struct PlacementSurvey: Sendable {
         return moves
     }
 
-    /// The table with the next move begun, or a hopeless one given up; nil if it stays as it is.
+    /// The table with the next move started, or a hopeless one abandoned; nil if it is unchanged.
     package func afterNextMove() -> PlacementTable? {
         var next = table
         next.draining.formIntersection(members)
         next.leaving.formIntersection(members)
         var isCopying = false
-        // A group without a leader cannot move, and must not keep the others from it.
+        // A group without a leader cannot move, and must not block the others.
         for move in movesUnderWay {
             guard let actual = directory.current(move.group)?.members else { continue }
             isCopying = true
@@ -141,7 +141,7 @@ package struct PlacementSurvey: Sendable {
             planned.takesReplicas = takesReplicas(node)
             return planned
         }
-        // While a node may come back any moment, nothing moves that does not have to.
+        // While an absent node may still return, make only necessary moves.
         let isCalm = members.allSatisfy { directory.isPresent($0) || !isStaying($0) }
         var groups = zip(table.groups, table.rows).map { group, row in
             var planned = PlacementPlanner.Group(group, voters: row.voters)
@@ -155,7 +155,7 @@ package struct PlacementSurvey: Sendable {
             if hasMajority(voters) { return (group, voters) }
             groups[Int(group.rawValue) - 1].isStuck = true
         }
-        // Nobody can take these over, so the group goes on with fewer.
+        // No node can take these replicas, so the group continues with fewer.
         for group in groups where !group.isStuck {
             let rest = group.voters.filter { members.contains($0) && !table.leaving.contains($0) }
             let costsCopy = group.voters.contains { !rest.contains($0) && directory.isPresent($0) }
@@ -197,7 +197,7 @@ package struct PlacementSurvey: Sendable {
 
     // MARK: For operators
 
-    /// How many groups are led by another node than the one that is meant to, and that could.
+    /// The number of groups whose preferred leader is available but does not lead.
     package func leadersToMove(to preferred: (GroupID, _ voters: [NodeID]) -> NodeID?) -> Int {
         zip(table.groups, table.rows).count { group, row in
             guard let leader = directory.leader(of: group), let wanted = preferred(group, row.voters) else {
@@ -207,7 +207,7 @@ package struct PlacementSurvey: Sendable {
         }
     }
 
-    /// What keeps the cluster from being as the table's settings want it, and will not pass by moves alone.
+    /// The problems that keep the cluster from matching the table's settings, and that moves alone cannot fix.
     package var obstacles: [String] {
         var found = table.groups.prefix(table.counts.visible).filter { directory.leader(of: $0) == nil }
             .map { "group \($0) has no leader" }

@@ -2,15 +2,15 @@ package import Identifiers
 import Records
 package import StateMachine
 
-/// Where the groups of instances should be (`docs/internals/placement.md`). Group 0 keeps it. Where a group really is,
-/// its own log says; its leader closes the gap.
+/// The desired placement of the groups of instances (`docs/internals/placement.md`), stored in group 0. Each group's
+/// own log has its actual members, and its leader reconciles the two.
 package struct PlacementTable: Hashable, Sendable {
     package struct Row: Hashable, Sendable {
         /// The nodes that should have the group, sorted.
         package var voters: [NodeID]
         /// The nodes that an added group began on; empty for one that the cluster was founded with.
         package var founders: [NodeID] = []
-        /// Whether an operator has put it there: then it moves only off nodes that are lost or drained.
+        /// Whether an operator has placed it. It then moves only off nodes that are lost or drained.
         package var isPinned = false
 
         package init(voters: [NodeID], founders: [NodeID] = []) {
@@ -30,19 +30,19 @@ package struct PlacementTable: Hashable, Sendable {
     /// One for each group, from group 1 on.
     package var rows: [Row]
     package var replicationFactor = 3
-    /// After so many milliseconds of silence a node's replicas are made anew elsewhere.
+    /// A node's replicas are recreated elsewhere after this many milliseconds of silence.
     package var replaceAfter: Int64 = 300_000
-    /// No move begins by itself.
+    /// Whether automatic moves are paused.
     package var isPaused = false
-    /// Nodes that give up their replicas as far as others can take them.
+    /// Nodes whose replicas are moved away, as far as others can take them.
     package var draining: Set<NodeID> = []
-    /// Nodes that are being removed: they give up their replicas even if nobody can take them.
+    /// Nodes that are being removed. They lose their replicas even if no other node can take them.
     package var leaving: Set<NodeID> = []
     /// Groups that get no new instances and give up their slots.
     package var drainedGroups: Set<GroupID> = []
-    /// Those of them whose last instance has ended.
+    /// Drained groups whose last instance has ended.
     package var retiredGroups: Set<GroupID> = []
-    /// The last move of slots that was begun. Whether it is over, the slot table says.
+    /// The last slot move that was started. The slot table shows whether it has finished.
     package var slotMove: SlotMove?
 
     /// The table of a cluster whose groups are where it was founded.
@@ -58,7 +58,7 @@ package struct PlacementTable: Hashable, Sendable {
         set { if let newValue { rows[Int(group.rawValue) - 1] = newValue } }
     }
 
-    /// Whether an operator wants a node without replicas.
+    /// Whether a node is being drained or removed.
     package func isVacating(_ node: NodeID) -> Bool { draining.contains(node) || leaving.contains(node) }
 
     // MARK: Leaders
@@ -136,7 +136,7 @@ package struct PlacementTable: Hashable, Sendable {
     }
 }
 
-/// The leaders of a table's rows, while they are being found.
+/// The state of the matching of leaders to rows.
 private struct LeaderAssignment {
     let candidates: [[NodeID]]
     private(set) var leaders: [NodeID?]
@@ -149,7 +149,7 @@ private struct LeaderAssignment {
         leaders = Array(repeating: nil, count: candidates.count)
     }
 
-    /// Finds a row a leader that is not among those visited; other rows change theirs to make room.
+    /// Assigns a row an unvisited leader, reassigning other rows if necessary.
     mutating func seat(_ row: Int, visited: inout Set<NodeID>) -> Bool {
         guard !candidates[row].allSatisfy({ visited.contains($0) }) else { return false }
         let fresh = candidates[row].filter { !visited.contains($0) }
@@ -169,7 +169,7 @@ private struct LeaderAssignment {
 }
 
 extension ByteWriter {
-    /// What `Membership.nodes` reads.
+    /// The counterpart of `Membership.nodes`.
     mutating func write(nodes: [NodeID]) {
         write(UInt64(nodes.count))
         for node in nodes { write(node.rawValue) }

@@ -1,7 +1,7 @@
 package import Identifiers
 package import StateMachine
 
-/// Says which slots move next, so that groups end up with even shares and no slot moves that need not.
+/// Plans slot moves, so that groups get even shares while as few slots as possible move.
 package struct SlotPlanner: Sendable {
     private var slots: SlotTable
     private let takers: [GroupID]
@@ -16,7 +16,7 @@ package struct SlotPlanner: Sendable {
     /// How many slots each group has beyond its share, in the order of the groups.
     private var surpluses: [(group: GroupID, count: Int)] {
         var found = slots.shares
-        // What cannot be divided stays with those that have the most.
+        // The remainder stays with the groups that have the most.
         let ranked = takers.map { (group: $0, count: found[$0] ?? 0) }
             .sorted { $0.count != $1.count ? $0.count > $1.count : $0.group < $1.group }
         let (share, rest) = Slot.count.quotientAndRemainder(dividingBy: takers.count)

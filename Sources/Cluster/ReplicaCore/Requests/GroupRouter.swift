@@ -1,30 +1,30 @@
 package import Identifiers
 package import StateMachine
 
-/// Says which groups a command goes to where instances are in several (`docs/internals/groups.md`). A request stays in
-/// its group, whose `Requests` repeat it until it is answered.
+/// Chooses a command's group when there are several groups of instances (`docs/internals/groups.md`). A request then
+/// stays in its group, whose `Requests` retries it until it is answered.
 package struct GroupRouter: Sendable {
     package enum Route: Hashable, Sendable {
         case to(GroupID)
-        /// As `to`; `end` is to be called when it is over.
+        /// Like `to`, but `end` must be called when the request has finished.
         case spread(GroupID)
-        /// To one after the other, until one has something.
+        /// Ask each group in turn, until one has a result.
         case inTurn([GroupID])
     }
 
-    /// Those with instances, in the order of their numbers.
+    /// The groups of instances, in order.
     private var groups: [GroupID]
     private var counts: GroupCounts
     private var slots: SlotTable
-    /// Those that take no new instances.
+    /// The groups that take no new instances.
     private var drained: Set<GroupID> = []
-    /// How much each has to do for this node.
+    /// The number of this node's open requests in each group.
     private var open: [Int]
-    /// With whom the next search for a group begins.
+    /// Where the next search for a group starts.
     private var turn = 0
     private var stint = StickyRouting()
 
-    /// - Parameter groups: those with instances; not empty.
+    /// - Parameter groups: the groups of instances; not empty.
     package init(groups: [GroupID]) {
         precondition(!groups.isEmpty, "Expected at least one group of instances")
         self.groups = groups
@@ -33,7 +33,7 @@ package struct GroupRouter: Sendable {
         self.slots = SlotTable(founded: groups.count)
     }
 
-    /// Goes by other counts from now on; groups never become fewer.
+    /// Updates the group counts, which never decrease.
     package mutating func follow(_ counts: GroupCounts) {
         if counts.founded != self.counts.founded { slots = SlotTable(founded: counts.founded) }
         self.counts = counts
@@ -42,16 +42,16 @@ package struct GroupRouter: Sendable {
         groups = GroupCounts.groups(counts.visible)
     }
 
-    /// Goes by what group 0 knows of slots and drained groups.
+    /// Updates the slots and the drained groups from group 0.
     ///
-    /// - Parameter slots: nil while nothing is known but the founding.
+    /// - Parameter slots: nil while only the initial assignment is known.
     package mutating func follow(_ slots: SlotTable?, drained: Set<GroupID>) {
         if let slots { self.slots = slots }
         self.drained = drained
     }
 
     /// - Parameters:
-    ///   - key: the client's own name for the request: a repetition has to find the group that has answered it.
+    ///   - key: the idempotency key. A retry must reach the group that has its receipt.
     ///   - hasLeader: whether a leader of the group is known.
     ///   - isLedHere: whether that is this node.
     package mutating func route(
@@ -77,10 +77,10 @@ package struct GroupRouter: Sendable {
         }
     }
 
-    /// The group that keeps what has this key; the first one for keys that no group has given out.
+    /// The group that issued this key; group 1 for keys that no group issued.
     package func keeper(of key: Key) -> GroupID { groups[key.group.flatMap { position(of: $0) } ?? 0] }
 
-    /// What was spread to a group is over.
+    /// Records that a request routed by `spread` has finished.
     package mutating func end(in group: GroupID) {
         if let index = position(of: group) { open[index] -= 1 }
         stint.end()

@@ -1,7 +1,7 @@
 package import Identifiers
 package import RaftCore
 
-/// Which members of a group a node reaches.
+/// The members that a node is connected to.
 package struct MemberReach: Hashable, Sendable {
     package var node: NodeID
     /// Without the node itself.
@@ -14,7 +14,7 @@ package struct MemberReach: Hashable, Sendable {
 
     package func includes(_ other: NodeID) -> Bool { other == node || connected.contains(other) }
 
-    /// Whether a majority of the voters can be reached, of both halves while they change.
+    /// Whether a majority of the voters is reachable, in both halves of a joint configuration.
     package func hasQuorum(_ members: ClusterConfiguration) -> Bool {
         [members.voters, members.votersOutgoing].allSatisfy { voters in
             voters.isEmpty || voters.filter { includes($0) }.count * 2 > voters.count

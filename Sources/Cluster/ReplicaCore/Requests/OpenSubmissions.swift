@@ -11,13 +11,13 @@ package struct OpenSubmissions: Sendable {
 
     package init(_ gateway: GatewayID) { self.gateway = gateway }
 
-    /// Names a new request, which stays open until `end`.
+    /// Returns the id of a new request, which stays open until `end`.
     package mutating func begin() -> RequestID {
         last += 1
         return .gateway(gateway, sequence: last)
     }
 
-    /// The request was answered or given up: it will not be sent again.
+    /// Closes a request that was answered or abandoned, and will not be sent again.
     package mutating func end(_ id: RequestID) {
         guard case .gateway(self.gateway, let sequence) = id, sequence >= lowestOpen, sequence <= last else { return }
         // Most requests end in their order.
@@ -31,7 +31,6 @@ package struct OpenSubmissions: Sendable {
         return sequence >= lowestOpen && sequence <= last && !ended.contains(sequence)
     }
 
-    /// What is wrong here, in sentences.
     func checkInvariants(_ expect: (Bool, @autoclosure () -> String) -> Void) {
         expect(lowestOpen <= last + 1, "the lowest open request of lane \(gateway.lane) never began")
         expect(!ended.contains(lowestOpen), "the lowest open request of lane \(gateway.lane) has ended")
@@ -58,9 +57,9 @@ struct OpenLanes: Sendable {
     mutating func end(_ id: RequestID) { lanes[Int(id.lane.rawValue)].end(id) }
 }
 
-/// What a leader knows of the requests that gateways have ended, to let their receipts go early.
+/// Tracks, on a leader, which requests the gateways have finished, so that their receipts can be deleted early.
 struct GatewayProgress {
-    /// Receipts of a gateway that are worth an event of their own.
+    /// The number of a gateway's receipts that justifies an event to delete them.
     private static let worthwhile: UInt64 = 64
 
     private struct Progress {
@@ -70,12 +69,12 @@ struct GatewayProgress {
 
     private var gateways: [GatewayID: Progress] = [:]
 
-    /// A request came, which names the lowest number that its gateway may still send.
+    /// Records the lowest number that a request's gateway may still send.
     ///
-    /// - Returns: what is to be closed now.
+    /// - Returns: a command that deletes older receipts, if there are enough.
     mutating func note(_ id: RequestID, lowestOpen: UInt64) -> InternalCommand? {
         guard lowestOpen > 0, case .gateway(let gateway, _) = id, gateway.lane != .local else { return nil }
-        // What was closed before this leader began is found when it closes more.
+        // Receipts closed by an earlier leader are covered by the next close.
         var progress = gateways[gateway] ?? Progress(lowestOpen: lowestOpen, closed: 0)
         progress.lowestOpen = max(progress.lowestOpen, lowestOpen)
         gateways[gateway] = progress
@@ -95,6 +94,6 @@ struct GatewayProgress {
         return .closeSubmissions(gateway, below: progress.lowestOpen)
     }
 
-    /// Leadership begins or ends: what others have closed is not known here.
+    /// Resets when leadership starts or ends, since other leaders may close receipts.
     mutating func forget() { gateways = [:] }
 }

@@ -1,23 +1,23 @@
 import Identifiers
 import RaftCore
 
-/// The questions that make reads linearizable: who waits for which of them, and when one is asked anew. Callers that
-/// come while a question is under way share the next one.
+/// The read index requests that make reads linearizable: which callers wait for which request, and when to retry.
+/// Callers that arrive while a request is in flight share the next one.
 struct ReadIndexRequests: Sendable {
     private struct Waiter {
         var caller: Requests.Caller
         var deadline: WallTime
-        /// The first question that was asked after the caller came: its answer, and that of any later one, will do.
-        /// Nil before one was.
+        /// The first request sent after the caller arrived; nil until then. Its response, or any later one, releases
+        /// the caller.
         var question: UInt64?
     }
 
-    /// A question whose answer is lost is asked again after this many milliseconds. The answer to the first one still
-    /// counts: a node that lags takes longer than this to get as far as it says.
+    /// A request without a response is repeated after this many milliseconds. A late response still counts, since a
+    /// lagging node needs longer than this to reach the read index.
     private static let patience: Int64 = 250
 
     private var nextID: UInt64
-    /// The newest question without an answer, and since when.
+    /// The newest unanswered request, and when it was sent.
     private var open: (id: UInt64, since: WallTime)?
     private var waiters: [Waiter] = []
     private var isClosed = false
@@ -25,9 +25,9 @@ struct ReadIndexRequests: Sendable {
     /// - Parameter firstID: greater than any that was used before on this node.
     init(firstID: UInt64) { nextID = firstID }
 
-    /// Enters a caller.
+    /// Adds a caller.
     ///
-    /// - Returns: whether it may wait, and the question to be asked, if there is one.
+    /// - Returns: whether it may wait, and the request to send, if any.
     mutating func enter(
         _ caller: Requests.Caller,
         now: WallTime,
@@ -47,12 +47,12 @@ struct ReadIndexRequests: Sendable {
 
     var hasWaiters: Bool { !waiters.isEmpty }
 
-    /// Another leader is known.
+    /// Called when a new leader is known.
     ///
-    /// - Returns: the question to be asked in place of one that has failed.
+    /// - Returns: the request that replaces a failed one.
     mutating func resume(now: WallTime) -> ReadRequestID? { open == nil ? begin(now) : nil }
 
-    /// Asks anew on behalf of all who wait.
+    /// Starts a new request for all waiting callers.
     private mutating func begin(_ now: WallTime) -> ReadRequestID? {
         guard !waiters.isEmpty else { return nil }
         nextID += 1
@@ -63,7 +63,7 @@ struct ReadIndexRequests: Sendable {
         return ReadRequestID(nextID)
     }
 
-    /// Takes the replica's answer: who may read now, and what is to be asked next.
+    /// Handles the replica's response. Returns the callers that may read now, and the next request.
     mutating func answered(
         _ id: ReadRequestID,
         isReady: Bool,
@@ -71,12 +71,12 @@ struct ReadIndexRequests: Sendable {
     ) -> (passing: [Requests.Caller], question: ReadRequestID?) {
         let isNewest = open?.id == id.rawValue
         if isNewest { open = nil }
-        // A failed question is asked again when another leader is known, or with the next tick.
+        // A failed request is repeated when a new leader is known, or at the next tick.
         guard isReady else { return ([], nil) }
         let passing = waiters.filter { Self.isEnough(id, for: $0) }.map(\.caller)
         guard !passing.isEmpty else { return ([], nil) }
         waiters.removeAll { Self.isEnough(id, for: $0) }
-        // Those who came meanwhile have a question of their own to be asked.
+        // Callers that arrived meanwhile need a request of their own.
         return (passing, isNewest ? begin(now) : nil)
     }
 
@@ -84,7 +84,7 @@ struct ReadIndexRequests: Sendable {
         waiter.question.map { $0 <= id.rawValue } ?? false
     }
 
-    /// Ends waiting that took too long, and asks again where an answer is missing.
+    /// Expires callers, and repeats a request that got no response.
     mutating func tick(now: WallTime) -> (late: [Requests.Caller], question: ReadRequestID?) {
         let late = waiters.filter { $0.deadline <= now }.map(\.caller)
         if !late.isEmpty { waiters.removeAll { $0.deadline <= now } }
@@ -93,14 +93,13 @@ struct ReadIndexRequests: Sendable {
         return (late, begin(now))
     }
 
-    /// From now on nobody waits.
+    /// Removes all callers, and refuses new ones.
     mutating func close() -> [Requests.Caller] {
         isClosed = true
         defer { waiters = [] }
         return waiters.map(\.caller)
     }
 
-    /// What is wrong here, in sentences.
     func checkInvariants(_ expect: (Bool, @autoclosure () -> String) -> Void) {
         let newest = open?.id ?? nextID
         expect(newest <= nextID, "question \(newest) is open, and was never asked")

@@ -3,7 +3,7 @@ import Outcomes
 import RaftCore
 import StateMachine
 
-/// The way of an errand from a caller of this node to the leader, whoever that is by then, and back.
+/// The path of a local caller's request to the current leader, and back.
 extension Requests {
     mutating func begin(_ caller: Caller, _ errand: LeaderRequest, key: String?, waits: Int64?, timeout: Int64) {
         precondition(calls[caller] == nil && guests[caller] == nil, "caller \(caller) waits already")
@@ -27,14 +27,14 @@ extension Requests {
 
     private static let stopping = "the server is stopping"
 
-    /// Names a request that its client did not name. Among several nodes it may have to be sent again; a node that is
-    /// alone has nobody to ask twice.
+    /// Assigns the request id: from its idempotency key, or else a number. In a cluster it may have to be sent again; a
+    /// single server never retries.
     private mutating func name(_ errand: LeaderRequest, _ key: String?) -> RequestID {
         if let key, case .command(let command) = errand { return .client(tenantID: command.tenantID, key: key) }
         return lanes.begin(in: isAlone ? .local : errand.lane)
     }
 
-    /// Takes a call as far as it gets now.
+    /// Advances a call as far as is possible now.
     private mutating func proceed(_ caller: Caller) {
         guard let call = calls[caller] else { return }
         if call.deadline <= now { return giveUp(caller) }
@@ -65,7 +65,7 @@ extension Requests {
         act(.forward(caller, journey: lastJourney, to: leader, forwarded))
     }
 
-    /// The call goes on when another leader is known, or with the next tick.
+    /// Parks the call until a new leader is known, or until the next tick.
     private mutating func look(_ caller: Caller) {
         calls[caller]?.place = .looking
         looking.insert(caller)
@@ -88,8 +88,8 @@ extension Requests {
         pursueWishes()
     }
 
-    /// Takes calls back from a former leader whose host may be silent: its connection takes seconds to time out. A call
-    /// that may not be sent again has nothing to gain, and waits on.
+    /// Withdraws calls from a former leader whose host may be silent, since its connection takes seconds to time out. A
+    /// call that may not be retried has nothing to gain, and keeps waiting.
     mutating func recall() {
         recallTime = .max
         for (caller, call) in calls.sorted(by: { $0.key < $1.key }) {
@@ -111,7 +111,7 @@ extension Requests {
         conclude(caller, outcome)
     }
 
-    /// What one attempt came to: the call ends with it, or goes on.
+    /// Handles the outcome of one attempt: ends the call, or retries.
     mutating func conclude(_ caller: Caller, _ outcome: RequestOutcome) {
         guard let call = calls[caller] else { return }
         switch outcome {
@@ -124,14 +124,14 @@ extension Requests {
             guard !isAlone else { return end(caller, outcome) }
             let uncertainty = Uncertainty(reason: reason, instance: instance ?? call.uncertainty?.instance)
             calls[caller]?.uncertainty = uncertainty
-            // What is only waited for may be asked for as often as need be.
+            // A request that only awaits a known instance may be repeated any number of times.
             let uncertainties = call.uncertainties + (instance == nil ? 1 : 0)
             calls[caller]?.uncertainties = uncertainties
             if uncertainties >= Self.uncertaintyLimit || call.deadline <= now {
                 return end(caller, uncertainty.outcome)
             }
             look(caller)
-        // Only the last attempt was surely not executed.
+        // Only the last attempt is known not to have been executed.
         case .refused: end(caller, call.uncertainty?.outcome ?? outcome)
         case .answered, .failed, .impossible, .tooEarly: end(caller, outcome)
         }
@@ -144,7 +144,7 @@ extension Requests {
         act(.answer(caller, outcome))
     }
 
-    /// Nobody was found who would take the errand, or its caller is gone.
+    /// Ends a call for which no leader was found, or whose caller has left.
     mutating func giveUp(_ caller: Caller) {
         guard let call = calls[caller] else { return }
         let emptyAnswer = call.errand.emptyAnswer
@@ -162,7 +162,7 @@ extension Requests {
         }
     }
 
-    /// The caller's time is over.
+    /// Handles a call's deadline.
     mutating func expire(_ caller: Caller) {
         guard let call = calls[caller] else { return }
         switch call.place {
@@ -176,8 +176,8 @@ extension Requests {
         }
     }
 
-    /// Ends the journey of a call that will not be sent again. Jobs may be on their way back already; nobody would get
-    /// them before their timeout, so the answer is still waited for. A client that named the request may ask again.
+    /// Ends the last attempt of a forwarded call. Jobs may already be in the response, and would be stuck until their
+    /// time-out, so the response is still awaited to release them. A client with an idempotency key can retry instead.
     private mutating func withdrawForGood(_ caller: Caller, _ call: Call) {
         guard case .away(let journey, let node) = call.place, call.errand.emptyAnswer != nil, call.id.lane != .client
         else { return act(.withdraw(caller)) }
@@ -185,7 +185,7 @@ extension Requests {
         act(.dismiss(call.id, at: node))
     }
 
-    /// The node stops.
+    /// Ends a call because the node is stopping.
     mutating func abort(_ caller: Caller, _ reason: String) {
         guard let call = calls[caller] else { return }
         if case .away = call.place { act(.withdraw(caller)) }
@@ -195,7 +195,7 @@ extension Requests {
 }
 
 extension Requests.Call {
-    /// When the call ends by itself: a leader that was asked may have a last word.
+    /// When the call times out. A remote leader gets a grace period for its final response.
     var end: WallTime {
         if case .away = place { deadline + Requests.lastWordPatience } else { deadline }
     }

@@ -3,23 +3,23 @@ import Outcomes
 import RaftCore
 import StateMachine
 
-/// The wishes of operators that another node leads the group. A leader only says that it has heard of one; that it is
-/// fulfilled is seen from who leads then. Until that, or until nobody waits any more, leaders are told again.
+/// Operators' requests to transfer leadership. A leader only acknowledges the request; success is seen from who leads
+/// afterwards. The request is repeated until then, or until its caller leaves.
 extension Requests {
     struct PendingLeaderTransfer {
         var id: RequestID
-        /// Who is to lead; nil for anybody but the present leader.
+        /// The new leader; nil for any but the current one.
         var target: NodeID?
         var deadline: WallTime
-        /// The last leader that was told, and when it is told again.
+        /// The last leader that was asked, and when to ask again.
         var told: NodeID?
         var nextTelling = WallTime.min
-        /// On which the wish went to that leader; nil if it is this node.
+        /// The attempt that took the request to that leader; nil if it is this node.
         var journey: UInt64?
     }
 
-    /// A little more than an election time-out, in milliseconds: until then a leader tries by itself, and does not take
-    /// the same wish anew.
+    /// Slightly more than an election time-out, in milliseconds. Until then a leader is still trying, and ignores a
+    /// repeated request.
     private static let transferPatience: Int64 = 700
 
     mutating func wish(_ caller: Caller, _ id: RequestID, for target: NodeID?, deadline: WallTime) {
@@ -27,13 +27,13 @@ extension Requests {
         pursue(caller)
     }
 
-    /// Time has moved on, or another leader or other members are known.
+    /// Called on ticks, and when the leader or the members change.
     mutating func pursueWishes() {
         guard !wishes.isEmpty else { return }
         for caller in wishes.keys.sorted() { pursue(caller) }
     }
 
-    /// Ends a wish that is fulfilled or in vain; tells the leader of any other when it is time.
+    /// Ends a transfer that has succeeded or failed. Otherwise asks the leader, when that is due.
     private mutating func pursue(_ caller: Caller) {
         guard var wish = wishes[caller] else { return }
         if let outcome = outcome(of: wish) { return endWish(caller, outcome) }
@@ -53,7 +53,7 @@ extension Requests {
         wishes[caller] = wish
     }
 
-    /// What a wish has come to; nil while that is open.
+    /// A transfer's outcome; nil while it is pending.
     private func outcome(of wish: PendingLeaderTransfer) -> RequestOutcome? {
         if isAlone { return .impossible(reason: "this server runs alone") }
         if let conflict { return .refused(reason: conflict) }
@@ -64,7 +64,7 @@ extension Requests {
             return .impossible(reason: "there is no other voter to lead group \(group)")
         }
         if let leader {
-            // Any other will do than the one that was told first.
+            // Without a target, any leader other than the one that was asked will do.
             let isFulfilled = wish.target.map { $0 == leader } ?? (wish.told != nil && wish.told != leader)
             if isFulfilled { return .done }
         }
@@ -80,19 +80,19 @@ extension Requests {
 
     // MARK: Other nodes
 
-    /// What another node has said to a wish, or the network in its place.
+    /// Handles the remote leader's response to a transfer request, or a network error.
     mutating func heard(_ caller: Caller, _ journey: UInt64, _ outcome: RequestOutcome) {
         guard wishes[caller]?.journey == journey else { return }
         switch outcome {
-        // It surely knows nothing of it. Whoever leads at the next tick is told.
+        // It certainly did not get the request. Ask whoever leads at the next tick.
         case .misdirected: wishes[caller]?.nextTelling = now
-        // It would be the same with any leader.
+        // Retrying with another leader would fail too.
         case .failed: endWish(caller, outcome)
         case .answered, .unknown, .refused, .impossible, .tooEarly: break
         }
     }
 
-    /// Another node tells this one of a wish, which waits there.
+    /// Handles a transfer request from another node, where its caller waits.
     mutating func hear(_ guest: Caller, _ forwarded: ForwardedLeaderRequest) {
         guard leader == node else {
             return act(.answer(guest, .misdirected(reason: "node \(node) does not lead group \(group)")))

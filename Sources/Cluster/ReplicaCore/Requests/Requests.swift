@@ -3,36 +3,36 @@ import Outcomes
 import RaftCore
 import StateMachine
 
-/// The requests of one group at one node: those of its callers, on their way to the leader and back, and those that
-/// wait for what its own replica says, whoever sent them. It decides who is asked, who is asked again, and when
-/// somebody is told what. Inputs with the time in, actions out; no clock, no threads, no continuations.
+/// One group's requests on one node: those of local callers on their way to the leader, and those that wait for the
+/// local replica, whoever sent them. Decides whom to ask, when to retry and what to respond. Takes inputs and the time,
+/// and returns actions; it has no clock, threads or continuations.
 ///
-/// What was surely not executed is asked again; what may have been is asked again under the same name, whose first
-/// answer the leader remembers, but not of a third leader; what is still unknown at the deadline is said to be so
-/// (`docs/internals/commands.md`).
+/// A request that was certainly not executed is retried. One that may have been is retried under the same id, whose
+/// receipt the leader keeps, but is never sent to a third leader. If its outcome is still unknown at the deadline, the
+/// caller is told so (`docs/internals/commands.md`).
 package struct Requests: Sendable {
-    /// Stands for one who waits for an answer.
+    /// Identifies a waiting caller.
     package typealias Caller = UInt64
 
-    /// Why it is not known what an errand came to.
+    /// Why a request's outcome is unknown.
     struct Uncertainty: Hashable {
         var reason: String
-        /// What it surely created.
+        /// The instance that it is known to have created.
         var instance: Key?
 
         var outcome: RequestOutcome { .unknown(reason: reason, instance: instance) }
     }
 
     enum Place: Hashable {
-        /// For a leader, or for a moment to pass before it is asked again.
+        /// Waiting for a leader, or for the next retry.
         case looking
         /// At this node's own replica.
         case here
-        /// On its way to another node or back.
+        /// Forwarded to another node. `journey` numbers the attempt.
         case away(journey: UInt64, to: NodeID)
     }
 
-    /// An errand of a caller of this node.
+    /// A local caller's request.
     struct Call {
         var id: RequestID
         var errand: LeaderRequest
@@ -40,44 +40,44 @@ package struct Requests: Sendable {
         var deadline: WallTime
         var waitsUntil: WallTime?
         var place = Place.looking
-        /// How often nobody knew what it came to, not even which instance it created.
+        /// The number of attempts with an unknown outcome and no known instance.
         var uncertainties = 0
         var uncertainty: Uncertainty?
-        /// Why it was surely not executed the last time.
+        /// Why the last attempt was certainly not executed.
         var lastReason: String?
     }
 
-    /// An errand that another node has sent here.
+    /// A request that another node has forwarded here.
     struct RemoteCaller {
         var id: RequestID
         var emptyAnswer: Answer?
         var deadline: WallTime
     }
 
-    /// Who waits for one request at the replica: it may be repeated before it is answered.
+    /// The callers of one request at the replica. There are several if it was retried before its response.
     struct Waiting {
         var callers: [Caller] = []
         /// The instance whose end the request waits for, as far as that is known to be committed.
         var instance: Key?
     }
 
-    /// An errand that has taken two leaders with it must not have a third.
+    /// A request that may have crashed two leaders must not reach a third.
     static let uncertaintyLimit = 2
-    /// How long an errand waits for a quorum to come back, in milliseconds.
+    /// How long a request waits for a quorum to return, in milliseconds.
     static let quorumPatience: Int64 = 2_000
-    /// At the deadline a leader says what it knows; so much later, in milliseconds, its word no longer counts.
+    /// How many milliseconds after the deadline a remote leader's final response is still accepted.
     static let lastWordPatience: Int64 = 150
     /// How long a former leader may take to answer once another one is known, in milliseconds.
     static let formerLeaderPatience: Int64 = 200
-    /// How long a group that was woken has to say so before the next caller wakes it again, in milliseconds.
+    /// The minimum interval between attempts to wake a group, in milliseconds.
     static let wakingPatience: Int64 = 100
-    /// No node has another wait for longer, in milliseconds: for a command, and for an operator.
+    /// The longest time-outs accepted from another node, in milliseconds: for commands, and for operators' requests.
     static let longestWait: Int64 = 24 * 60 * 60 * 1_000
     static let longestOperation: Int64 = 600_000
 
     package let node: NodeID
     package let group: GroupID
-    /// Whether there are no other nodes: then nobody can be asked twice.
+    /// Whether this is a single server, which never retries.
     let isAlone: Bool
     var calls: [Caller: Call] = [:]
     var guests: [Caller: RemoteCaller] = [:]
@@ -89,11 +89,11 @@ package struct Requests: Sendable {
     var questions: [ReadSource: ReadIndexRequests]
     var lanes: OpenLanes
     var lastJourney: UInt64 = 0
-    /// Journeys whose callers are gone, and which may still bring something that has to be given back.
+    /// Attempts whose callers have left, but whose response may carry jobs that must be released.
     var orphans: Set<UInt64> = []
-    /// No deadline of a call or a guest is earlier.
+    /// A lower bound of all callers' deadlines.
     var nextDeadline = WallTime.max
-    /// When calls are taken back that are still with a former leader.
+    /// When to withdraw the calls that are still with a former leader.
     var recallTime = WallTime.max
     var leader: NodeID?
     var members = ClusterConfiguration()
@@ -109,7 +109,7 @@ package struct Requests: Sendable {
 
     /// - Parameters:
     ///   - isAlone: whether the node is no member of a cluster.
-    ///   - incarnation: names this life of the node, and is never used again.
+    ///   - incarnation: identifies this run of the node, and is never reused.
     ///   - firstRead: greater than any read id that was used before on this node.
     package init(
         node: NodeID,
@@ -127,9 +127,9 @@ package struct Requests: Sendable {
         lanes = OpenLanes(incarnation: incarnation)
     }
 
-    /// Takes an input and returns what is to be done, in order.
+    /// Processes an input and returns the actions, in order.
     ///
-    /// - Parameter now: by a clock that never goes back.
+    /// - Parameter now: from a monotonic clock.
     package mutating func take(_ input: RequestsInput, now: WallTime) -> [RequestsAction] {
         self.now = max(self.now, now)
         if isAsleep { wakeGroup(for: input) }
@@ -165,8 +165,8 @@ package struct Requests: Sendable {
 
     mutating func act(_ action: RequestsAction) { actions.append(action) }
 
-    /// Whoever wants something wakes the followers, and does not leave that to the leader: its thread may hang, and
-    /// only followers that are awake replace it. A follower wakes the others itself.
+    /// A request wakes the followers directly rather than through the leader: its thread may hang, and only awake
+    /// followers can replace it. A follower wakes the others itself.
     private mutating func wakeGroup(for input: RequestsInput) {
         switch input {
         case .asked(_, let errand, _, _, _): if errand.isWatch { return }
@@ -183,13 +183,13 @@ package struct Requests: Sendable {
 
     // MARK: Replicas and their answers
 
-    /// Somebody waits for what the replica says, which is then given the errand.
+    /// Registers a caller for the replica's response, and submits its request.
     mutating func wait(_ caller: Caller, _ forwarded: ForwardedLeaderRequest, waitsUntil: WallTime?) {
         waiting[forwarded.id, default: Waiting()].callers.append(caller)
         give(forwarded, for: caller, waitsUntil: waitsUntil)
     }
 
-    /// Gives the replica of this node an errand.
+    /// Submits a request to this node's replica.
     mutating func give(_ forwarded: ForwardedLeaderRequest, for caller: Caller, waitsUntil: WallTime? = nil) {
         switch forwarded.errand {
         case .command(let command):
@@ -206,7 +206,7 @@ package struct Requests: Sendable {
         }
     }
 
-    /// Takes a caller out of those who wait for the replica. If nobody else waits for the request, it is abandoned.
+    /// Removes a caller that waits for the replica. If nobody else waits for the request, it is abandoned.
     ///
     /// - Returns: the instance whose end the request waits for.
     mutating func stopWaiting(_ caller: Caller, for id: RequestID) -> Key? {
@@ -227,7 +227,7 @@ package struct Requests: Sendable {
         for caller in found.callers { tell(caller, outcome) }
     }
 
-    /// The replica's answer for one who waited for it and does so no more.
+    /// Delivers the replica's response to a caller that was removed from `waiting`.
     private mutating func tell(_ caller: Caller, _ outcome: RequestOutcome) {
         if guests.removeValue(forKey: caller) != nil {
             act(.answer(caller, outcome))
@@ -240,13 +240,13 @@ package struct Requests: Sendable {
         guard let id = guests[caller]?.id ?? calls[caller]?.id, var found = waiting[id],
             let place = found.callers.firstIndex(of: caller)
         else { return }
-        // Who waits for an earlier submission of the same request goes on.
+        // Callers of an earlier submission of the same request keep waiting.
         found.callers.remove(at: place)
         waiting[id] = found.callers.isEmpty ? nil : found
         tell(caller, .refused(reason: "too much is waiting for group \(group) already; try again a little later"))
     }
 
-    /// Nothing will come of what the replica had taken.
+    /// Ends all requests at the replica with an unknown outcome.
     private mutating func endWaiting(_ reason: String) {
         let all = waiting.values.sorted { ($0.callers.first ?? 0) < ($1.callers.first ?? 0) }
         waiting = [:]
@@ -255,11 +255,11 @@ package struct Requests: Sendable {
         }
     }
 
-    // MARK: Errands of other nodes and groups
+    // MARK: Requests of other nodes and groups
 
     private mutating func receive(_ guest: Caller, _ forwarded: ForwardedLeaderRequest) {
         precondition(calls[guest] == nil && guests[guest] == nil, "caller \(guest) waits already")
-        // Surely not executed: it asks whoever leads next.
+        // Certainly not executed, so the sender retries with the next leader.
         guard !isStopped else { return act(.answer(guest, .misdirected(reason: "node \(node) is stopping"))) }
         if case .transferLeadership = forwarded.errand { return hear(guest, forwarded) }
         let isCommand = if case .command = forwarded.errand { true } else { false }
@@ -274,7 +274,7 @@ package struct Requests: Sendable {
         wait(guest, forwarded, waitsUntil: forwarded.waits.map { now + min(max($0, 0), Self.longestWait) })
     }
 
-    /// Takes what another group has to whoever leads this one. What is lost comes again.
+    /// Passes another group's command to this group's leader. The sender repeats lost ones.
     mutating func pass(_ command: InternalCommand) {
         if isAlone || leader == node {
             act(.schedule(command))
@@ -283,9 +283,9 @@ package struct Requests: Sendable {
         }
     }
 
-    // MARK: Leaving, time and the end
+    // MARK: Cancellation, deadlines and shutdown
 
-    /// An activation that nobody waits for hands out nothing: what the replica still finds is offered again at once.
+    /// Removes a caller. Jobs that the replica still activates for it are released at once.
     private mutating func leave(_ caller: Caller) {
         if let guest = guests.removeValue(forKey: caller) {
             let instance = stopWaiting(caller, for: guest.id)
@@ -321,7 +321,7 @@ package struct Requests: Sendable {
         pursueWishes()
     }
 
-    /// Ends waiting whose time is over.
+    /// Ends the requests whose deadline has passed.
     private mutating func expire() {
         guard nextDeadline <= now else { return }
         for caller in guests.filter({ $0.value.deadline <= now }).keys.sorted() {
@@ -363,7 +363,8 @@ package struct Requests: Sendable {
         if let question { act(.ask(question)) }
     }
 
-    /// Readers do not wait for a tick after an election: the new leaders of other groups are among those of group 0.
+    /// Retries reads right after an election, without waiting for a tick: new leaders of other groups wait for reads of
+    /// group 0.
     mutating func resumeReads() {
         for source in ReadSource.allCases {
             if let question = questions[source]?.resume(now: now) { act(.ask(question)) }

@@ -3,18 +3,17 @@ package import Outcomes
 package import RaftCore
 package import StateMachine
 
-/// What is asked of the leader of a group.
+/// A request for the leader of a group.
 package enum LeaderRequest: Hashable, Sendable {
     case command(Command)
     /// An operator wants other members.
     case changeMembers(MemberChange)
-    /// An operator says whose state is right.
+    /// An operator chooses the right state.
     case chooseState(NodeID)
-    /// An operator wants this node to lead, or any other than the one that does. The leader only says that it has heard
-    /// of it.
+    /// An operator wants this node to lead, or any but the current leader. The leader only acknowledges the request.
     case transferLeadership(to: NodeID?)
 
-    /// What is said to a caller who is gone, if that can be known.
+    /// The response for a caller that has left, if the command has one.
     var emptyAnswer: Answer? {
         if case .command(let command) = self { command.content.emptyAnswer } else { nil }
     }
@@ -31,11 +30,11 @@ package enum LeaderRequest: Hashable, Sendable {
     }
 }
 
-/// An errand on its way from one node to another. Times are durations in milliseconds, since clocks differ.
+/// A request forwarded from one node to another. Times are durations in milliseconds, since clocks differ.
 package struct ForwardedLeaderRequest: Hashable, Sendable {
     package var id: RequestID
     package var errand: LeaderRequest
-    /// The lowest number of a request of the same lane that the sender may still send; 0 if it does not say.
+    /// The lowest request number in the same lane that the sender may still send; 0 if unknown.
     package var lowestOpen: UInt64
     /// For an activation: how long it waits for jobs; nil does not wait.
     package var waits: Int64?
@@ -51,47 +50,47 @@ package struct ForwardedLeaderRequest: Hashable, Sendable {
     }
 }
 
-/// What goes into `Requests`. Callers are numbers, which the host gives them, each only once.
+/// An input of `Requests`. The host gives each caller a unique number.
 package enum RequestsInput: Sendable {
-    // What callers of this node want.
+    // From local callers.
 
-    /// Somebody waits for the answer to an errand for `timeout` milliseconds, and an activation for jobs for `waits`
-    /// more. `key` is the client's own name for the request.
+    /// A caller waits `timeout` milliseconds for the response, plus `waits` for a long poll. `key` is the idempotency
+    /// key.
     case asked(Requests.Caller, LeaderRequest, key: String?, waits: Int64?, timeout: Int64)
-    /// Somebody wants to read this node's state once it shows everything that was answered before.
+    /// A caller wants to read this node's state once it shows everything acknowledged so far.
     case read(Requests.Caller, ReadSource = .saved, timeout: Int64)
-    /// Nobody waits any more under this number.
+    /// The caller has left.
     case left(Requests.Caller)
 
-    // What other nodes say, and other groups of this one.
+    // From other nodes, and from other groups on this node.
 
-    /// Another node asks for something, and waits.
+    /// Another node has forwarded a request, and waits.
     case forwarded(Requests.Caller, ForwardedLeaderRequest)
-    /// Another node's caller has left this request. That node still listens for the last word.
+    /// The caller of a forwarded request has left. Its node still waits for the final response.
     case dismissed(RequestID)
-    /// Another group has something for this one, and repeats it until it is acknowledged.
+    /// A command from another group, which repeats it until it is acknowledged.
     case brought(InternalCommand)
-    /// What came of the journey with this number, by the other node or by the network.
+    /// The outcome of a forwarding attempt: the other node's response, or a network error.
     case returned(Requests.Caller, journey: UInt64, RequestOutcome)
 
-    // What this node's own replica says.
+    // From this node's replica.
 
     case answered(RequestID, RequestOutcome)
-    /// What the request was answered with before.
+    /// The request's earlier response.
     case answeredAgain(RequestID, Answer)
-    /// The request waits for the end of this instance, which is surely created.
+    /// The request waits for the end of this instance, which has certainly been created.
     case awaits(RequestID, instance: Key)
     case readAnswered(ReadRequestID, isReady: Bool)
-    /// There was no room for what this caller wanted to give to the replica.
+    /// The replica's mailbox was too full for this caller's request.
     case turnedAway(Requests.Caller)
-    /// The replica leads no more, and will answer nothing of what it had taken until then.
+    /// The replica no longer leads, and will not answer the requests that it had accepted.
     case leadershipEnded
 
-    // What is known of the world.
+    // Changes in the environment.
 
     /// The group's leader and members, as far as the replica knows.
     case seen(leader: NodeID?, ClusterConfiguration)
-    /// Whether the replica sleeps, or lets its followers.
+    /// Whether the replica or its followers sleep.
     case asleep(Bool)
     /// All other nodes that can be reached.
     case connected(Set<NodeID>)
@@ -99,52 +98,52 @@ package enum RequestsInput: Sendable {
     case trouble(String?)
     /// Why this node serves nothing because another has its identity, if so.
     case conflict(String?)
-    /// Time has moved on. Comes every few milliseconds, from a thread that no disk holds up.
+    /// A periodic tick, from a thread that never waits for a disk.
     case tick
-    /// The node stops: everybody is told, and nobody is taken in any more.
+    /// The node is stopping: all callers are answered, and new ones are refused.
     case stopped
 }
 
-/// What `Requests` wants done, in order.
+/// An action that `Requests` asks its host to perform, in order.
 package enum RequestsAction: Hashable, Sendable {
-    /// Give this to the replica; without room for it, say `turnedAway`.
+    /// Submit this to the replica. If its mailbox is full, reply `turnedAway`.
     case submit(Requests.Caller, SubmittedRequest)
     case changeMembers(RequestID, MemberChange)
     case chooseState(RequestID, NodeID)
     /// The replica does not answer this.
     case transferLeadership(to: NodeID?)
-    /// Give the replica what another group has for this one.
+    /// Pass another group's command to the replica.
     case schedule(InternalCommand)
-    /// Take the same to another node, which leads. Nobody waits for a word of it.
+    /// Send another group's command to the remote leader, without waiting for a response.
     case pass(InternalCommand, to: NodeID)
-    /// Give `wake` to the replica of this member, which may be this node. Nobody waits for a word of it.
+    /// Send `wake` to this member's replica, which may be local, without waiting for a response.
     case wake(NodeID)
     /// Nobody waits for this request any more.
     case abandon(RequestID)
-    /// Nobody has received an answer: this takes back what it handed out.
+    /// Release the jobs of a response that nobody has received.
     case takeBack(InternalCommand)
-    /// Ask the replica for a moment at which its state may be read.
+    /// Request a read barrier from the replica.
     case ask(ReadRequestID)
-    /// Take an errand to another node, and say what came of the journey.
+    /// Forward a request to another node, then reply `returned`.
     case forward(Requests.Caller, journey: UInt64, to: NodeID, ForwardedLeaderRequest)
-    /// Nobody waits for what comes of the caller's journey any more: the other node is to know.
+    /// Cancel the caller's forwarded request, and notify the other node.
     case withdraw(Requests.Caller)
-    /// Tell the other node that the request's caller has left, and still say what came of its journey.
+    /// Notify the other node that the request's caller has left, but still reply `returned`.
     case dismiss(RequestID, at: NodeID)
-    /// The caller's last word; its number is free of everything then.
+    /// The caller's final response. Nothing refers to its number afterwards.
     case answer(Requests.Caller, RequestOutcome)
-    /// The same for one who wants to read: whether it may.
+    /// The final response to a reader: whether it may read.
     case letRead(Requests.Caller, Bool)
 }
 
-/// What somebody reads.
+/// What a read uses.
 package enum ReadSource: CaseIterable, Sendable {
-    /// The database alone: it must be as far as the moment that counts, so a save may have to come first.
+    /// Only the database, which must reach the read index, so a save may be needed first.
     case saved
-    /// The rows in memory as well, which are there as soon as they are committed.
+    /// Also the rows in memory, which are visible as soon as they are committed.
     case current
 
-    /// The highest bit of a read's id says which.
+    /// The highest bit of a read's id encodes its source.
     private static let mark: UInt64 = 1 << 63
 
     /// The least id that may be used.

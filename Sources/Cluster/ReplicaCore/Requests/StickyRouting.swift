@@ -1,15 +1,16 @@
-/// A busy node sends its new instances to one group for a while, mostly one that it leads. They then share their
-/// batches, and neither they nor their jobs are forwarded (`docs/internals/groups.md`).
+/// Sends a busy node's new instances to one group for a while, usually one that it leads. They then share their
+/// batches, and neither they nor their jobs are forwarded (`docs/internals/groups.md`). Each such run is a stint.
 struct StickyRouting: Sendable {
-    /// So many groups are compared for one choice, however many there are.
+    /// The most groups that are compared for one choice.
     static let compared = 16
     /// A group with so many open requests has enough for its next batch.
     private static let margin = 32
-    /// Each change of group leaves jobs and history in one more group, which makes all batches smaller for a while.
+    /// The requests in one stint. Each switch leaves jobs and history in one more group, which makes all batches
+    /// smaller for a while.
     private static let length = 2_048
-    /// One stint in so many is without preference: a node sees only the load that comes from itself.
+    /// One stint in this many has no preference for local leaders, because a node sees only its own load.
     private static let impartialOneIn = 8
-    /// After so many requests that each came alone there is nothing to be shared.
+    /// After this many consecutive requests without overlap, there are no batches to share.
     private static let calmLimit = 4
 
     private var place = 0
@@ -18,10 +19,10 @@ struct StickyRouting: Sendable {
     private var open = 0
     private var calm = calmLimit
 
-    /// A group is to be chosen; `end` follows.
+    /// Starts routing a request; `end` must follow.
     ///
     /// - Parameter loads: the open requests of each group.
-    /// - Returns: the place of the group whose stint goes on, if any does.
+    /// - Returns: the position of the current stint's group, if the stint continues.
     mutating func begin(loads: [Int]) -> Int? {
         calm = open == 0 ? min(calm + 1, Self.calmLimit) : 0
         open += 1
@@ -30,7 +31,7 @@ struct StickyRouting: Sendable {
         return place
     }
 
-    /// For the choice of the next group: how many more open requests one of another node counts as having.
+    /// The penalty, in open requests, of groups led by another node when the next group is chosen.
     var handicap: Int {
         calm == Self.calmLimit || count % Self.impartialOneIn == Self.impartialOneIn - 1 ? 0 : Self.margin
     }

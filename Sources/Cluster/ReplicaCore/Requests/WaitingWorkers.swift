@@ -2,42 +2,42 @@ package import Identifiers
 import Records
 package import StateMachine
 
-/// The workers that wait at one node for what any of several groups may have. They wait here, not in the groups: those
-/// who want the same stand in one line, each group has at most one watch for a line, and a worker is sent only to a
-/// group that has given a hint (`docs/internals/groups.md`). Inputs with the time in, actions out.
+/// The workers on one node that wait for work from any of several groups. They wait here rather than in the groups:
+/// workers with the same subject share a queue, each queue keeps at most one watch in each group, and a worker is sent
+/// only to a group that has given a hint (`docs/internals/groups.md`). Takes inputs and the time, and returns actions.
 package struct WaitingWorkers: Sendable {
-    /// Stands for one long poll. Who comes later has a greater number.
+    /// Identifies a long poll. Later ones have higher numbers.
     package typealias Worker = UInt64
 
-    /// Names the watch of one line in one group.
+    /// Identifies the watch of one queue in one group.
     package struct Watch: Hashable, Sendable {
         let line: UInt64
         package let group: GroupID
     }
 
-    /// What a watch came to.
+    /// The outcome of a watch.
     package enum Hint: Hashable, Sendable {
-        /// A worker should ask: there is work, or a rejection to be told.
+        /// A worker should ask: there is work, or a rejection to report.
         case ask
-        /// Its time is over.
+        /// The watch has timed out.
         case nothing
         case failed
     }
 
-    /// What a worker's request came to. After `nothing` and `failed` it waits on; else it is gone.
+    /// The outcome of a worker's request. After `nothing` and `failed` it keeps waiting; otherwise it is done.
     package enum Finding: Hashable, Sendable {
         /// As much as it asked for.
         case full
         case partial
         case nothing
         case failed
-        /// It ends for a reason that says nothing of what the group has.
+        /// It ended for a reason unrelated to the group's backlog.
         case gaveUp
     }
 
     package enum Input: Sendable {
         case arrived(Worker, watch: Command, until: WallTime)
-        /// Counts only while it waits; one that is asking a group ends by `looked`.
+        /// Ignored unless the worker is waiting. One that is asking a group ends with `looked`.
         case left(Worker)
         case looked(Worker, Finding, isLedHere: Bool)
         case watched(Watch, Hint, isLedHere: Bool)
@@ -48,16 +48,16 @@ package struct WaitingWorkers: Sendable {
     package enum Action: Hashable, Sendable {
         /// The worker asks this group without waiting; `looked` follows.
         case look(Worker, in: GroupID)
-        /// It waits no more, and gets nothing.
+        /// The worker gets an empty response.
         case dismiss(Worker)
-        /// There is no room for its line.
+        /// No queue can be created for the worker.
         case turnAway(Worker)
         /// The command is sent to the group, to wait there for `watchMilliseconds`; `watched` follows.
         case watch(Watch, Command)
         case cancel(Watch)
     }
 
-    /// A hint is not lost with a leader or a connection: the watch is then sent again. So it can wait long.
+    /// Can be long, because a watch is sent again when its leader or connection is lost.
     package static let watchMilliseconds: Int64 = 120_000
 
     // Clients choose the topics, so all that is kept for them is bounded.
@@ -116,9 +116,9 @@ package struct WaitingWorkers: Sendable {
         actions.append(.dismiss(worker))
     }
 
-    /// A line outlives its workers, who come back in a moment, until its room is needed.
+    /// Finds or creates a queue. An empty queue is kept until its place is needed, since its workers usually return.
     ///
-    /// - Returns: nil where there is no room; nothing has changed then.
+    /// - Returns: nil at the limit, without changing anything.
     private mutating func findLine(for watch: Command, groups: Int, _ actions: inout [Action]) -> UInt64? {
         let subject = WatchSubject(watch)
         let bytes = subject.topics.reduce(0) { $0 + 32 + $1.name.text.utf8.count + $1.tenantID.text.utf8.count }

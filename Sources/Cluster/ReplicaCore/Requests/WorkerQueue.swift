@@ -1,9 +1,9 @@
 import Identifiers
 import StateMachine
 
-/// The workers of a node who want the same, and what the node knows of each group for them. While one of them waits,
-/// every group is watched, is being asked, or rests for a moment. A watch is answered when there *is* work, not when
-/// some comes, so nothing depends on what is believed here.
+/// A node's workers with the same subject, and what the node knows of each group for them. While any of them waits,
+/// every group is watched, being asked, or in back-off. A watch reports that there *is* work, not that some has
+/// arrived, so correctness never depends on this knowledge.
 struct WorkerQueue: Sendable {
     typealias Worker = WaitingWorkers.Worker
 
@@ -12,38 +12,38 @@ struct WorkerQueue: Sendable {
         var watchedSince: WallTime?
         /// How many more workers may be sent there.
         var credit = 0
-        /// How many are there.
+        /// How many workers are asking it now.
         var looks = 0
         /// Whether the last one got all that it asked for.
         var wasFull = false
     }
 
-    /// How long a group is left alone after a failure, in milliseconds.
+    /// A group's back-off after a failure, in milliseconds.
     private static let rest: Int64 = 250
-    /// A watch that ends sooner with nothing was not let wait; sent again at once, it would go round and round.
+    /// A watch that returns empty sooner than this was not allowed to wait. Resending it at once would spin.
     private static let shortestWatch: Int64 = 1_000
-    /// At most so many ask in vain when a backlog ends, beside those on their way.
+    /// The most workers that ask in vain when a backlog ends, besides those in flight.
     private static let creditLimit = 32
-    /// Of so many workers one goes to another node, if groups here and there have work.
+    /// One worker in this many goes to another node, if both local and remote groups have work.
     private static let farShare = 4
 
     let id: UInt64
     let watch: Command
-    /// The youngest that has been here.
+    /// The newest worker that has entered.
     private(set) var lastWorker: Worker = 0
     /// The oldest first.
     private var waiting: [Worker] = []
     private var looking: [Worker: GroupID] = [:]
-    /// By the number of the group, less one.
+    /// Indexed by the group number minus one.
     private var sources: [Source] = []
     /// Groups that get a watch as soon as somebody waits.
     private var unwatched: [GroupID] = []
-    /// The first to end first.
+    /// The groups in back-off, ordered by its end.
     private var resting: [(group: GroupID, until: WallTime)] = []
     /// Groups with credit, in turn: those that this node leads, and the others.
     private var near: [GroupID] = []
     private var far: [GroupID] = []
-    /// How often in a row a group of another node was passed over.
+    /// How many consecutive times a remote group was skipped.
     private var passedOver = 0
 
     init(id: UInt64, watch: Command) {
@@ -53,7 +53,7 @@ struct WorkerQueue: Sendable {
 
     var isUnused: Bool { waiting.isEmpty && looking.isEmpty }
 
-    /// Those that are in groups.
+    /// The active watches.
     var watches: [WaitingWorkers.Watch] {
         GroupCounts.groups(sources.count).filter { self[$0].watchedSince != nil }
             .map { WaitingWorkers.Watch(line: id, group: $0) }
@@ -64,9 +64,9 @@ struct WorkerQueue: Sendable {
         set { sources[Int(group.rawValue) - 1] = newValue }
     }
 
-    // MARK: What happens
+    // MARK: Inputs
 
-    /// One that has asked in vain gets its place back.
+    /// Adds a worker. One that has asked in vain gets its old position back.
     mutating func enter(_ worker: Worker) {
         let place = worker > lastWorker ? nil : waiting.firstIndex { $0 > worker }
         waiting.insert(worker, at: place ?? waiting.count)
@@ -95,7 +95,7 @@ struct WorkerQueue: Sendable {
         self[group].looks -= 1
         switch finding {
         case .full:
-            // Twice as many go with each round while the backlog lasts. One full answer is no backlog yet.
+            // Double the workers with each round while the backlog lasts. One full response is not yet a backlog.
             grant(self[group].wasFull ? 2 : 1, to: group, isLedHere: isLedHere)
             self[group].wasFull = true
         case .gaveUp: grant(1, to: group, isLedHere: isLedHere)
@@ -117,9 +117,9 @@ struct WorkerQueue: Sendable {
         self[group].credit = min(self[group].credit + credit, Self.creditLimit)
     }
 
-    // MARK: What follows
+    // MARK: Actions
 
-    /// Whether `proceed` has something to do although nothing has happened here.
+    /// Whether `proceed` has work without any new input.
     func isDue(groups: Int, now: WallTime) -> Bool {
         !waiting.isEmpty && (sources.count < groups || (resting.first?.until ?? .max) <= now)
     }
