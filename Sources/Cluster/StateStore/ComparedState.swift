@@ -3,21 +3,21 @@ package import Identifiers
 import SQLite
 import StateMachine
 
-/// A state as it is at one moment, for comparison with those of other members (`StateComparison`). Holds a read
-/// transaction open, which keeps the write-ahead log from starting anew: do not let it lie. Works in steps, so that the
-/// caller decides how fast it goes. Used by one thread at a time.
+/// A point-in-time view of a state, for comparison with other members' (`StateComparison`). Holds a read transaction
+/// open, which keeps the write-ahead log from being reset, so release it promptly. Works in steps, at the caller's
+/// pace. Used by one thread at a time.
 package final class ComparedState {
-    /// Parts of a table that are compared, by the hash of the key.
+    /// The number of ranges, by key hash, in which a table is compared.
     private static let rangeCount: UInt64 = 1_024
     private static let rowsPerLook = 500
 
-    /// The entry whose effects are the last in it.
+    /// The last applied entry.
     package let index: LogIndex
 
     private let database: Database
     private let tables: [Table]
     private let stored: ContentTracker.Content
-    /// What is still to be read, and what is being read.
+    /// The remaining scans, and the current one.
     private var scans: [Scan]
     private var current: (scan: Scan, statement: Statement)?
     private var rowsRead: UInt64 = 0
@@ -39,7 +39,7 @@ package final class ComparedState {
         case endedRows(Table)
     }
 
-    /// Rows of some ranges that are being collected.
+    /// The rows of some ranges, while they are being collected.
     private struct Listing {
         var table: Table
         var ranges: Set<UInt16>
@@ -50,7 +50,7 @@ package final class ComparedState {
         var isFinished = false
     }
 
-    /// Takes the state that is committed now.
+    /// Opens the currently committed state.
     ///
     /// - Throws: `SQLiteError`, `StateStoreError`.
     package init(_ file: StateFile) throws {
@@ -76,9 +76,9 @@ package final class ComparedState {
         try? database.rollback()
     }
 
-    /// Answers a question, or says how far it is: at about `end` it stops, and goes on when it is asked again.
+    /// Answers a query or reports its progress. Stops at about `end`, and continues on the next call.
     ///
-    /// - Throws: `SQLiteError` for damage and the like.
+    /// - Throws: `SQLiteError`, for example on damage.
     package func answer(_ question: ComparisonQuestion, until end: ContinuousClock.Instant) throws -> ComparisonAnswer {
         switch question {
         case .prepare, .check, .finish: return .taken
@@ -101,7 +101,7 @@ package final class ComparedState {
 
     private func unknown(_ name: String) -> ComparisonAnswer { .failed("it has no sums of a table '\(name)'") }
 
-    // MARK: Sums
+    // MARK: Checksums
 
     private static func live(_ table: Table) -> String {
         guard table.belongsToInstance else { return "SELECT * FROM \(table.name)" }
@@ -119,7 +119,7 @@ package final class ComparedState {
         """
     }
 
-    /// - Returns: whether all rows are added up.
+    /// - Returns: whether all rows have been hashed.
     private func addUp(until end: ContinuousClock.Instant) throws -> Bool {
         while let (scan, statement) = try nextScan() {
             var isAtEnd = false

@@ -4,20 +4,21 @@ import SQLite
 import StateMachine
 import Synchronization
 
-/// Copies the file of a database that is in use, byte by byte: faster than SQLite's own way, which handles each page.
+/// Copies the file of a live database byte by byte, which is faster than SQLite's backup API.
 struct DatabaseFileCopy {
     private let database: StillDatabase
     private let source: StoredFile
 
-    /// Reads what the copy will hold.
+    /// A connection that sees what the copy will contain.
     var connection: Database { database.connection }
 
-    /// - Returns: nil if others keep the file from holding everything, or write for seconds.
+    /// - Returns: nil if readers prevent a full checkpoint, or a writer blocks for seconds.
     /// - Throws: `SQLiteError`.
     init?(path: String) throws {
         do {
             guard let database = try StillDatabase(path: path, wait: { usleep(50_000) }) else { return nil }
-            // Not by a call of our own: who closes a file gives up all locks that the process has on it.
+            // Open it through SQLite: closing any other descriptor of the file would drop all of the process's locks on
+            // it.
             guard let source = try StoredFile(database: path, vfs: nil) else { return nil }
             self.database = database
             self.source = source
@@ -29,10 +30,10 @@ struct DatabaseFileCopy {
     /// How large the copy will be.
     func byteCount() throws -> UInt64 { UInt64(try source.byteCount()) }
 
-    /// Writes the copy from its beginning to its end, so that it can be read while it grows.
+    /// Writes the copy sequentially, so that it can be read while it grows.
     ///
-    /// - Returns: the copy under its name in a snapshot; nil, and no file, if a page is damaged: SQLite's way says
-    ///   which.
+    /// - Returns: the copy's manifest entry. Nil, and no file, if a page is damaged; the backup API then names the
+    ///   page.
     /// - Throws: `FolderError`, `SQLiteError`, what `pace` throws.
     func copy(to target: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile? {
         let pageBytes = try database.pageBytes()
@@ -57,11 +58,11 @@ struct DatabaseFileCopy {
         return sum.file(name)
     }
 
-    /// SQLite reads no more than 128 KiB less one byte at a time; whole pages of every size.
+    /// A multiple of every page size, and below SQLite's limit of 128 KiB less one byte for a read.
     private static let pieceBytes = 64 << 10
 }
 
-/// A file that is being written from its beginning.
+/// A new file that is written sequentially.
 final class NewFile {
     private let path: String
     private let descriptor: Int32
@@ -120,7 +121,7 @@ final class RowCheck {
 }
 
 extension DigestScan {
-    /// Reads some rows more, few enough for others not to notice, and then lets `rest` wait.
+    /// Reads a small number of rows, then lets `rest` pause.
     func advance(resting rest: SnapshotMaker.Rest) throws -> StateDigest? {
         let start = ContinuousClock.now
         let found = try advance(rows: 2_000)
@@ -129,7 +130,7 @@ extension DigestScan {
     }
 }
 
-/// Says to another thread that its work is not wanted any more.
+/// Tells another thread to cancel its work.
 private final class SharedFlag: Sendable {
     private let value = Atomic(false)
 

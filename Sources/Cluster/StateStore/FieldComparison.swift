@@ -29,8 +29,8 @@ struct FieldComparison {
         }
     }
 
-    /// Values of JSON are equal when their objects have the same members, in whatever order. Without objects of several
-    /// members, texts of equal values are equal as they are stored.
+    /// JSON objects are equal whatever the order of their members. Values without objects of several members can be
+    /// compared as stored text.
     private func needsSorting(_ values: [ViewValue]) -> Bool {
         guard self.field.type == .serializedJSON else { return false }
         return values.contains { value in
@@ -81,7 +81,7 @@ struct FieldComparison {
         var index = ""
         if case .words(let raw, let known, let indexed) = self.column.form {
             let found = values.map { value in Self.word(value).flatMap { known[$0] } }
-            // A word that stands for no stored value in particular can only be compared as a word.
+            // An enumeration name without a specific stored value can only be compared as a name.
             if found.allSatisfy({ $0 != nil }) {
                 expression = raw(self.aliases)
                 stored = found.flatMap { $0 ?? [] }
@@ -105,7 +105,7 @@ struct FieldComparison {
         return result
     }
 
-    /// What makes SQLite see that an index has all rows with these values: the index's own condition, word by word.
+    /// Repeats a partial index's condition verbatim, so that SQLite sees that the index covers these values.
     private static func indexCondition(_ expression: String, _ values: [ViewValue], _ indexed: [[Int64]]) -> String {
         let condition = indexed.first { known in
             values.allSatisfy { value in

@@ -1,6 +1,6 @@
 import Glibc
 
-/// A call of the operating system on a folder or a file of the store that failed.
+/// A failed system call on a file or folder of the store.
 package struct FolderError: Error, Hashable, Sendable, CustomStringConvertible {
     package let operation: String
     package let path: String
@@ -11,15 +11,15 @@ package struct FolderError: Error, Hashable, Sendable, CustomStringConvertible {
         "Expected to \(self.operation) '\(self.path)', but got \(String(cString: strerror(self.number)))"
     }
 
-    /// No space is left, or a quota was met.
+    /// No space is left, or a quota is exhausted.
     package var isOutOfSpace: Bool { self.number == ENOSPC || self.number == EDQUOT }
 }
 
-/// The calls of the operating system that the store makes beside SQLite's.
+/// The system calls that the store makes besides SQLite's.
 enum Folder {
     private static let removalAttempts = 5
 
-    /// Makes a folder in one that exists, durably, unless it is there.
+    /// Creates a folder durably, unless it exists. Its parent must exist.
     static func make(_ path: String) throws {
         if mkdir(path, 0o750) != 0 {
             if errno == EEXIST { return }
@@ -34,7 +34,7 @@ enum Folder {
         return parent.isEmpty ? (path.hasPrefix("/") ? "/" : ".") : parent
     }
 
-    /// Makes durable what a folder lists.
+    /// Syncs a folder's entries.
     static func synchronize(_ path: String) throws { try self.synchronize(path, flags: O_RDONLY | O_DIRECTORY) }
 
     static func synchronizeFile(_ path: String) throws { try self.synchronize(path, flags: O_RDONLY) }
@@ -70,8 +70,8 @@ enum Folder {
         }
     }
 
-    /// Removes a folder with the files and folders in it, as deep as the store makes them; nothing if there is none.
-    /// Another thread may remove it at the same time, or make a last few files in it.
+    /// Removes a folder recursively, as deep as the store nests them; does nothing if it is missing. Another thread may
+    /// remove it concurrently, or create a few last files in it.
     static func removeTree(_ path: String, depth: Int = 3) throws {
         if unlink(path) == 0 || errno == ENOENT { return }
         guard errno == EISDIR || errno == EPERM, depth > 0 else {
@@ -96,10 +96,10 @@ enum Folder {
         }
     }
 
-    /// Gives a file a second name on the same file system. False if that cannot be; the file may be gone then.
+    /// Creates a hard link. Returns false on failure, for example if the file is gone.
     static func link(_ source: String, as target: String) -> Bool { Glibc.link(source, target) == 0 }
 
-    /// Bytes of a file; nil if there is none.
+    /// The size of a file; nil if it does not exist.
     static func size(of path: String) throws -> UInt64? {
         var facts = stat()
         guard stat(path, &facts) == 0 else {

@@ -19,6 +19,6 @@ final class LazyStatement {
         return made
     }
 
-    /// Gives back its memory until it is needed again.
+    /// Frees the statement until it is needed again.
     func unload() { statement = nil }
 }

@@ -1,17 +1,16 @@
 package import StateMachine
 
-/// One search over several groups: each is asked for as many rows as the page could have of it, and the first of all of
-/// them are the page. Sort values and keys put the rows of all groups into one order, so a cursor means the same in
-/// each.
+/// One search over several groups. Each is asked for as many rows as it could contribute to the page, and the results
+/// are merged. Sort values and keys give all rows one order, so a cursor means the same in every group.
 package struct MergedSearch: Sendable {
-    /// What each group is asked.
+    /// The request for each group.
     package private(set) var part: SearchRequest
     private let request: SearchRequest
-    /// Rows to pass over before the page begins.
+    /// Rows to skip before the page starts.
     private var offset = 0
     private let order: SearchOrder
 
-    /// - Throws: `SearchError` for a search that makes no sense, or a page that is too far from the beginning.
+    /// - Throws: `SearchError` for an invalid search, or a page that is too far from the beginning.
     package init(_ request: SearchRequest) throws {
         _ = try SearchQuery(request)
         var part = request
@@ -32,14 +31,14 @@ package struct MergedSearch: Sendable {
         self.order = try SearchOrder(view: request.view, sort: request.sort, isByValues: true)
     }
 
-    /// - Parameter pages: what the groups have answered.
-    /// - Returns: nil if their answers were cut short before the page begins. Then `part` is what to ask them next.
+    /// - Parameter pages: the groups' results.
+    /// - Returns: nil if they were truncated before the page starts. `part` is then the next request.
     package mutating func page(of pages: [SearchPage]) -> SearchPage? {
         let isBackward = self.request.isBackward
         var rows = pages.flatMap(\.rows).map { (row: $0, entry: self.entry($0)) }
         rows.sort { self.order.precedes($0.entry, $1.entry) }
         if isBackward { rows.reverse() }
-        // Behind the place where one group's answer was cut short, rows of that group may be missing.
+        // After the end of a truncated result, rows of that group may be missing.
         let ends = Set(pages.filter(\.isCutShort).compactMap { (isBackward ? $0.rows.first : $0.rows.last)?.values[0] })
         let end = rows.firstIndex { ends.contains($0.row.values[0]) }
         if let end, end < self.offset {
@@ -68,8 +67,8 @@ package struct MergedSearch: Sendable {
 }
 
 extension SearchRequest {
-    /// A key that all rows have, their own or that of their process instance: one group has all of them. Nil if the
-    /// filter names none.
+    /// A key that the filter requires of all rows, their own or their process instance's, so that one group has them
+    /// all. Nil if there is none.
     package var keeper: Key? {
         guard self.view.hasInstances else { return nil }
         return self.keeper(self.filter)

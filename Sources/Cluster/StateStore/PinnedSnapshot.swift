@@ -2,12 +2,12 @@ package import Identifiers
 import SQLite
 import StateMachine
 
-/// A group's state and history as they were at one moment, kept like that until they are copied. Both stay in use;
-/// the write-ahead log of each file grows until its copy is made. All calls block.
+/// A point-in-time view of a group's state and history, held until they are copied. Both stay in use; the write-ahead
+/// log of each file grows until its copy is made. All calls block.
 ///
 /// The state is pinned first, then the history: what moves from one to the other in between is in both, which readers
-/// and the archiver expect, and never in none. The history must be as far as that state: whoever gets both has no log
-/// from before.
+/// and the archiver expect, and never in neither. The history must have reached that state, because the receiver has no
+/// earlier log.
 ///
 /// `@unchecked Sendable`: one thread may pin it and another copy it, but never two at a time.
 package final class PinnedSnapshot: @unchecked Sendable {
@@ -19,7 +19,7 @@ package final class PinnedSnapshot: @unchecked Sendable {
     private var files: [(name: String, database: PinnedDatabase?)]
 
     /// - Parameters:
-    ///   - folder: an empty one, for the copies. It is to be removed after a failure.
+    ///   - folder: an empty one, for the copies. The caller must delete it after a failure.
     ///   - mayLink: whether partitions that are no longer written to are linked instead of copied.
     ///   - waitForHistory: called as long as the history is behind the state; waits a moment, or throws.
     /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`.
@@ -67,9 +67,9 @@ package final class PinnedSnapshot: @unchecked Sendable {
         }
     }
 
-    /// What `copy` will return, without the hashes of the files. Each file with a size is in the folder from now on,
-    /// and grows at its end only, unless a damaged page has it made anew. A file of size 0 must not be read before
-    /// `copy` has returned.
+    /// The manifest that `copy` will return, without the hashes. Each file with a size exists from now on and is only
+    /// appended to, unless a damaged page forces it to be rewritten. A file of size 0 must not be read before `copy`
+    /// has returned.
     ///
     /// - Throws: `SQLiteError`, `FolderError`.
     package func draft() throws -> SnapshotManifest {
@@ -89,12 +89,12 @@ package final class PinnedSnapshot: @unchecked Sendable {
         -> SnapshotManifest
     {
         defer { files = [] }
-        // Not earlier: it reads the state as it is now, and keeps the file from holding what comes after that.
+        // Not earlier: the check's read transaction would keep later changes from being checkpointed.
         let check = RowCheck(live, rest: rest)
         check.start()
         var copies: [SnapshotFile] = []
         while !files.isEmpty {
-            // Each database is let go as soon as it is copied.
+            // Release each database as soon as it is copied.
             let (name, database) = files.removeFirst()
             copies.append(
                 try database?.copy(to: folder, name, pace) ?? SnapshotFile(name: name, in: folder, pace: pace)

@@ -2,7 +2,7 @@ import Identifiers
 import SQLite
 import StateMachine
 
-/// How far the state is, and the two parts of its digest.
+/// Reads and writes the state's position and the two parts of its digest.
 struct PositionStatements {
     private let update: Statement
     private let updateProperty: Statement
@@ -45,14 +45,14 @@ struct PositionStatements {
         return found
     }
 
-    /// The applied index that a power cut cannot take away.
+    /// The applied index that survives a power cut.
     static func loadDurable(_ database: Database) throws -> LogIndex {
         guard let value = try database.int64("SELECT value FROM store_property WHERE name = 'durableAppliedIndex'")
         else { throw missing }
         return LogIndex(UInt64(bitPattern: value))
     }
 
-    /// How far the history must be.
+    /// The step that the history must have reached.
     static func loadHistoryStep(_ database: Database) throws -> Int64 {
         guard let value = try database.int64("SELECT value FROM store_property WHERE name = 'historyStep'")
         else { throw missing }

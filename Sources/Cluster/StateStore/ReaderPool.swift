@@ -5,13 +5,13 @@ import Waiting
 
 /// Answers queries about a group's live state and history from any thread, a bounded number at a time.
 ///
-/// All calls block: they are made from threads of the caller's own, never from those of Swift's concurrency. A call
-/// takes at most the time limit, waiting for a free connection included.
+/// All calls block: make them on dedicated threads, never on Swift concurrency's. A call takes at most the time limit,
+/// waiting for a free connection included.
 package final class ReaderPool: Sendable {
     private struct State {
         var live: StateFile
         var history: HistoryFolder?
-        /// Counts the changes of the two.
+        /// Incremented whenever the state and history are replaced.
         var era: UInt64 = 0
         var idle: [StateReader] = []
         var isClosed = false
@@ -21,7 +21,7 @@ package final class ReaderPool: Sendable {
     private let keepsPartitions: Bool
     private let state: Mutex<State>
     private let free: MonotonicSemaphore
-    /// Searches that found more saved rows than are counted, the last time. Only a hint.
+    /// Searches that last found more saved rows than the counting limit. Only a hint.
     private let crowded = Mutex<Set<SQLText>>([])
 
     private static let mostCrowded = 100
@@ -29,8 +29,8 @@ package final class ReaderPool: Sendable {
 
     /// Opens no file yet.
     /// - Parameters:
-    ///   - live: the state database; when it is replaced by another one, `switchTo` says so.
-    ///   - history: the very folder that the group's archiver uses; nil for a group without history.
+    ///   - live: the state database; call `switchTo` when it is replaced.
+    ///   - history: the same object that the group's archiver uses; nil for a group without history.
     ///   - readers: number of queries that run at the same time.
     ///   - timeLimit: of one query. Counting all rows of a search gives up after a quarter of it.
     ///   - keepsPartitions: whether partitions stay open between queries, at two or three file handles each.
@@ -64,16 +64,16 @@ package final class ReaderPool: Sendable {
         }
     }
 
-    /// A selection that does not count rows in memory if the saved ones are likely to be too many by themselves.
+    /// Skips counting the rows in memory if the saved ones alone probably exceed the counting limit.
     package func sparing(_ selection: UnsavedSelection) -> UnsavedSelection {
         var selection = selection
         selection.counts = !self.crowded.withLock { $0.contains(selection.totalQuery) }
         return selection
     }
 
-    /// `search` over rows that are in memory alone, as one moment shows both.
+    /// Like `search`, with unsaved rows overlaid on the saved state.
     ///
-    /// - Returns: nil if these rows do not do: a save came in between, or they were not counted and have to be.
+    /// - Returns: nil if the rows are unusable: a save came in between, or they were not counted and have to be.
     /// - Throws: as `search`.
     package func search(_ selection: UnsavedSelection, over rows: UnsavedRows) throws -> SearchPage? {
         let (query, unsaved) = (selection.query, UnsavedSearch(rows, selection))
@@ -93,9 +93,9 @@ package final class ReaderPool: Sendable {
         }
     }
 
-    /// The row of a view with this key over rows that are in memory alone.
+    /// The row of a view with this key with unsaved rows overlaid.
     ///
-    /// - Returns: nil if everything has to be saved first; within, nil if there is no such row.
+    /// - Returns: nil if everything has to be saved first; `.some(nil)` if there is no such row.
     /// - Throws: as `search`.
     package func row(_ view: View, key: Key, over rows: UnsavedRows) throws -> ViewRow?? {
         guard let selection = try UnsavedSelection(SearchRequest(view: view)) else { return nil }
@@ -136,16 +136,15 @@ package final class ReaderPool: Sendable {
         return try self.withReader { try $0.entries(after: index, limit: limit, byteLimit: byteLimit) }
     }
 
-    /// Gives up partitions that were dropped, so that the disk gets their space back. Readers that are busy do so when
-    /// they are done.
+    /// Closes dropped partitions, so that their disk space is freed. Busy readers do so when they finish.
     package func releaseDroppedPartitions() {
         self.state.withLock { state in
             for reader in state.idle { reader.releaseDroppedPartitions() }
         }
     }
 
-    /// Lets queries that begin from now on read another state and its history; those that run end on the old ones. The
-    /// files of the old ones may be deleted meanwhile: what is open stays readable.
+    /// Switches new queries to another state and its history; running ones finish on the old. The old files may be
+    /// deleted meanwhile, since open files stay readable.
     package func switchTo(live: StateFile, history: HistoryFolder?) {
         self.state.withLock { state in
             state.live = live
@@ -179,7 +178,7 @@ package final class ReaderPool: Sendable {
             self.giveBack(reader, era)
             throw error
         }
-        // After any other error nothing is known about the connections: they are opened anew.
+        // After any other error the connections are in an unknown state, so they are reopened.
     }
 
     private func takeReader() throws -> (StateReader, era: UInt64) {

@@ -1,7 +1,7 @@
 import Records
 import StateMachine
 
-/// A filter of a search, asked of records in memory. It means what `SearchCondition` says in SQL.
+/// A search filter evaluated on records in memory. It must match the SQL of `SearchCondition`.
 struct RecordFilter {
     private indirect enum Condition {
         case all([Condition])
@@ -12,14 +12,14 @@ struct RecordFilter {
         case compares(column: Int, ComparisonOperator, ViewValue)
     }
 
-    /// With more values than this an index of SQLite's is faster, and can be interrupted.
+    /// With more values, SQLite's index is faster and can be interrupted.
     private static let valueLimit = 200
 
     private let condition: Condition
     /// The columns that are looked at, a bit for each.
     private(set) var wanted: UInt64 = 0
 
-    /// - Returns: nil for what needs more than the columns of the view's own table.
+    /// - Returns: nil if the filter needs more than the columns of the view's own table.
     init?(_ filter: SearchFilter, of view: View, columns: [Column]) {
         var wanted: UInt64 = 0
         guard filter.valueCount <= Self.valueLimit, let condition = Self.condition(filter, view, columns, &wanted)
@@ -103,7 +103,7 @@ struct RecordFilter {
 }
 
 extension SearchFilter {
-    /// Values, and conditions without any.
+    /// The number of values, plus the conditions that have none.
     var valueCount: Int {
         switch self {
         case .all(let filters), .any(let filters): filters.reduce(1) { $0 + $1.valueCount }

@@ -4,11 +4,11 @@ import StateMachine
 /// The form of a scan, without its values.
 struct ScanShape: Hashable {
     var index: String?
-    /// Parts of a key's own order, for which there is no index.
+    /// The number of parts when scanning in key order, which needs no index.
     var keyParts: Int
     var prefix: Int
     var hasAfter: Bool
-    /// Whether a value bounds the part behind the prefix from below, in the order of the index.
+    /// Whether the part after the prefix has a lower bound, in the order of the index.
     var hasBeyond = false
     var hasThrough: Bool
     var isReversed: Bool
@@ -60,7 +60,7 @@ struct RecordSQL {
 
     private var ofKey: String { table.key.map { "\($0) = ?" }.joined(separator: " AND ") }
 
-    // MARK: Making
+    // MARK: Schema
 
     var tableCreation: String {
         let isRowID = table.key.count == 1 && columns.contains { $0.name == table.key[0] && $0.type == .integer }
@@ -104,7 +104,7 @@ struct RecordSQL {
     func first(_ count: Int) -> String { "SELECT \(columnList) FROM \(table.name) LIMIT \(count)" }
 
     var byKey: String { "SELECT \(columnList) FROM \(table.name) WHERE \(ofKey)" }
-    /// A row and those behind it.
+    /// Selects a row and those after it.
     var following: String {
         "SELECT \(columnList) FROM \(table.name) WHERE \(table.key[0]) >= ? ORDER BY \(table.key[0])"
     }
@@ -122,7 +122,7 @@ struct RecordSQL {
         let parts = index?.parts ?? []
         var conditions = parts.prefix(shape.prefix).map { "\($0.column) = ?" }
         if shape.hasAfter {
-            // Pairs are compared as such: in the order of the key.
+            // A row value comparison, in the order of the key.
             let rest = zip(table.key, followsPrefix(index)).filter(\.1).map(\.0)
             let marks = rest.map { _ in "?" }.joined(separator: ", ")
             conditions.append("(\(rest.joined(separator: ", "))) > (\(marks))")
@@ -161,8 +161,8 @@ struct RecordSQL {
         return "SELECT \(column) FROM \(source(index))\(condition) ORDER BY \(column) DESC LIMIT 1"
     }
 
-    /// For each column of the key, whether a scan that names all parts of an index leaves it open: rows with the same
-    /// values come in the order of these.
+    /// For each column of the key, whether it is missing from the index's parts. Those columns order rows with equal
+    /// values.
     func followsPrefix(_ index: Index?) -> [Bool] {
         table.key.map { name in !(index?.parts.contains { $0.column == name } ?? false) }
     }

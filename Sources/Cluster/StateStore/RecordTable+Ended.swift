@@ -3,7 +3,7 @@ import InstanceRecords
 import Records
 import SQLite
 
-/// Rows of instances that have ended, as long as they are in memory alone.
+/// The rows of ended instances that were never saved.
 extension RecordTable {
     func prepareOwners() throws {
         if let ownerIndex, !ownerIndex.name.isEmpty || !layout.hasRowID { _ = try memoryIndex(ownerIndex) }
@@ -16,7 +16,7 @@ extension RecordTable {
         return !layer.slots[place].isStored
     }
 
-    /// Gives the places of the rows of some owners, one owner after the other.
+    /// Visits the slots of the rows of some owners, one owner after the other.
     @inline(__always)
     private func visitPlaces(of owners: [Key], _ take: (Key, Int) -> Void) throws {
         guard hasRows, let ownerIndex else { return }
@@ -80,7 +80,7 @@ extension RecordTable {
     @_specialize(where Element == VariableRecord)
     func forget(ownedBy owners: [Key]) throws -> ContentHash {
         var places = try ownedPlaces(owners)
-        // From the last one on: nothing in the indexes has to move up that is about to go as well.
+        // Remove in reverse, so that no index entry is shifted that is about to be removed too.
         places.reverse()
         var sum = ContentHash()
         for position in places.indices {

@@ -2,11 +2,11 @@ import Records
 import SQLite
 import StateMachine
 
-/// Rows of SQLite's that stand side by side in an index.
+/// A run of adjacent rows of a SQLite index (a stretch), read with one statement.
 struct RowRange<Element: Record> {
     /// The position of the index.
     let index: Int
-    /// All rows in here are in `rows`, but for those that were in memory already.
+    /// Every row in this range is in `rows`, except those that were already in memory.
     let range: ClosedRange<IndexKey>
     let rows: [(key: IndexKey, row: Element)]
 
@@ -14,7 +14,7 @@ struct RowRange<Element: Record> {
         self.range.lowerBound <= range.lowerBound && range.upperBound <= self.range.upperBound
     }
 
-    /// The position of the first row at a place or behind it.
+    /// The position of the first row at or after a key.
     func position(of key: IndexKey) -> Int {
         var (low, high) = (0, rows.count)
         while low < high {
@@ -25,20 +25,20 @@ struct RowRange<Element: Record> {
     }
 }
 
-/// The stretches that were read last: each worker of a long loop is at a place of its own.
+/// The most recently read ranges. There are several, because each worker of a long loop is at its own position.
 struct RowRanges<Element: Record> {
     private static var most: Int { 64 }
-    /// To read a stretch takes as long as about so many scans.
+    /// Reading a range costs about this many scans.
     private static var price: Int { 8 }
 
     /// The newest last.
     private var known: [RowRange<Element>] = []
-    /// Scans that pay for the next stretches. Those who jump about would otherwise have one read for each of theirs.
+    /// Scans earn credit for reading ranges. Without this, random access would read a range for every scan.
     private var credit = Self.most * Self.price
 
     var isAffordable: Bool { credit >= Self.price }
 
-    /// Notes a scan that a stretch could answer.
+    /// Counts a scan that a range could answer.
     mutating func countScan() { credit = min(credit + 1, Self.most * Self.price) }
 
     func covering(_ range: ClosedRange<IndexKey>, in index: Int) -> RowRange<Element>? {
@@ -54,16 +54,15 @@ struct RowRanges<Element: Record> {
     mutating func forget() { if !known.isEmpty { known.removeAll() } }
 }
 
-/// Whoever asks for the rows of one scope after the other, as those who work on a long loop do, gets those of many with
-/// one statement.
+/// Read-ahead for callers that scan one scope after the other, as in a long loop: one statement reads many scopes.
 extension RecordTable {
     private static var rowsOfStretch: Int { 64 }
     private static var bytesOfStretch: Int { 64 << 10 }
     private static var mostPassedOver: Int { 256 }
 
-    /// Gives SQLite's rows of a scan that are not in memory, if they were read along with others.
+    /// Visits a scan's SQLite rows that are not in memory, if a cached range covers them.
     ///
-    /// - Returns: whether they were.
+    /// - Returns: whether one does.
     func visitStretch(
         _ scan: Scan<Element>,
         _ range: ClosedRange<IndexKey>,
@@ -80,8 +79,7 @@ extension RecordTable {
         return true
     }
 
-    /// Reads what stands behind the beginning of a scan, if the last one was about an earlier scope of the same
-    /// instance.
+    /// Reads ahead from the start of a scan, if the previous scan was for an earlier scope of the same instance.
     func readStretch(_ scan: Scan<Element>, in position: Int) throws {
         let order = indexes[position].order
         guard order.rising.count > 1, scan.canUseStretches, scan.prefix.count > 1,

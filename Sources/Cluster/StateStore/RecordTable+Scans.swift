@@ -2,10 +2,10 @@ import Records
 import SQLite
 import StateMachine
 
-/// Scans show the rows in memory over SQLite's, in one order.
+/// Scans merge the rows in memory with SQLite's, in one order.
 extension RecordTable {
     private static var keptOfScan: Int { 128 }
-    /// Longer answers, and those of long rows, are asked for anew.
+    /// Longer results, and results with long rows, are not cached.
     private static var longestKnownScan: Int { 4 }
     private static var mostKnownScans: Int { 128 }
 
@@ -15,7 +15,7 @@ extension RecordTable {
         return found
     }
 
-    /// Gives the rows of a scan one after the other. `take` must not use the table.
+    /// Visits the rows of a scan in order. `take` must not use the table.
     func visit(_ scan: Scan<Element>, _ take: (Element) -> Void) throws {
         let position = try memoryIndex(scan.index)
         let order = indexes[position].order
@@ -35,7 +35,7 @@ extension RecordTable {
                     var row = row
                     scanned.begin(indexedColumns)
                     row.fields(&scanned)
-                    // SQLite has looked at the condition.
+                    // SQLite has already checked the index's condition.
                     guard let key = order.key(scanned.values) else { return true }
                     while next < here.count, taken < scan.limit, (here[next].key < key) != scan.isReversed {
                         takeHere()
@@ -52,8 +52,8 @@ extension RecordTable {
 
     // MARK: In memory
 
-    /// The rows in memory in a range of an index, at least `limit` if there are so many. Those that are being saved
-    /// have negative places: the complements of their own.
+    /// The rows in memory in a range of an index, at least `limit` if there are that many. Rows being saved have
+    /// negative positions: the complement of their slot.
     private func entries(
         _ range: ClosedRange<IndexKey>,
         in position: Int,
@@ -79,20 +79,20 @@ extension RecordTable {
 
     func isHere(_ id: Element.ID) -> Bool { layer.places[id] != nil || frozen?.places[id] != nil }
 
-    /// The row as it is below those that have changed since the last save began.
+    /// The row below the current layer: among the rows being saved, or in SQLite.
     func rowBelow(_ id: Element.ID) throws -> Element? {
         if let place = frozen?.places[id] { return frozen.flatMap { $0.rows[place] } }
         return try storedRow(id)
     }
 
-    /// The position of an index of the rows in memory, which is made when it is first asked for.
+    /// The position of an in-memory index, which is built on first use.
     func memoryIndex(_ index: Index?) throws -> Int {
         let wanted = index.flatMap { $0.name.isEmpty ? nil : $0 }
         if let known = indexes.firstIndex(where: { $0.index?.name == wanted?.name }) { return known }
         var made = MemoryIndex(index: wanted, order: IndexOrder(wanted, of: Element.table, columns))
         precondition(made.order.rising.count <= 1 || layout.hasRowID, "Expected keys that tell what is older")
         for (place, column) in made.order.rising.enumerated() {
-            // What rows refer to is older than they are.
+            // A row only refers to keys that are older than its own.
             let query = sql.highest(columns[column].name, in: wanted)
             let stored = try place > 0 ? highestStored : database.int64(query)
             made.highest.append(HighestValue(column: column, stored: stored ?? .min))
@@ -126,15 +126,15 @@ extension RecordTable {
 
     // MARK: In SQLite
 
-    /// Whether SQLite can have a row that a scan wants. What belongs to a new instance is seldom there.
+    /// Whether SQLite may have a row for a scan. It rarely has any of a new instance.
     private func mayBeStored(_ scan: Scan<Element>, in position: Int) -> Bool {
         guard highestStored != nil else { return false }
-        // All of them have changed since, or there are none.
+        // All of SQLite's rows are superseded in memory, or there are none.
         if let storedIDs, frozen == nil, storedIDs.count <= layer.storedCount { return false }
         return indexes[position].mayHaveStored(scan.prefix)
     }
 
-    /// Gives SQLite's rows that are not in memory as well, until `take` wants no more.
+    /// Visits SQLite's rows that are not also in memory, until `take` returns false.
     private func visitStored(
         _ scan: Scan<Element>,
         _ range: ClosedRange<IndexKey>,
@@ -152,11 +152,11 @@ extension RecordTable {
         if try visitStretch(scan, range, in: position, take) { return }
         var known: KnownScan<Element>? = KnownScan()
         var count = 0
-        // The key's own order is one for all scans, whichever of its parts they are about.
+        // All scans in key order share one order, however many of its parts they use.
         let isKeyOpen = scan.index?.name == "" && scan.prefix.count < scan.index?.parts.count ?? 0
         var openPart: IndexOrder.OpenPart =
             isKeyOpen ? .many : indexes[position].order.openPart(behind: scan.prefix.count)
-        // A bound leaves out rows that have nothing there, which others want.
+        // A bound excludes rows with a null there, which other scans need.
         if case .integer(let column) = openPart, scan.through != nil, columns[column].isOptional { openPart = .many }
         var passed = SkippedRows(passedRows, request, openPart, isCounted: frozen == nil)
         var parts = [request]
@@ -172,7 +172,7 @@ extension RecordTable {
                     return true
                 }
                 passed.end()
-                // Whoever looks for a few is likely to change them.
+                // The rows of a short scan are likely to be changed next.
                 if count < Self.keptOfScan { recent.keep(row, bytes: reader.bytesRead) }
                 count += 1
                 let isShort = count <= Self.longestKnownScan && reader.bytesRead <= RowCache<Element>.longestRow
@@ -190,7 +190,7 @@ extension RecordTable {
         knownScans[request] = known
     }
 
-    /// - Returns: no row for one that is in memory, perhaps otherwise.
+    /// - Returns: no row if it is in memory, where it may differ.
     @inline(__always)
     func readUnchanged(_ reader: inout RowReader) throws -> (id: Element.ID, row: Element?) {
         let keyColumn = layout.keyColumns.first ?? 0
@@ -229,7 +229,7 @@ extension RecordTable {
         guard let highestStored, absent != id else { return nil }
         if layout.hasRowID, id.number > highestStored { return nil }
         if let storedIDs, !storedIDs.contains(id) { return nil }
-        // Not before these: every new row is asked for, and the cache lies in slow memory.
+        // Check the cache last: every new row is looked up, and probing it is a processor cache miss.
         if let known = recent[id] { return known }
         if layout.hasRowID, isNext(id.number) {
             let found = try readOn(from: id)
@@ -247,10 +247,10 @@ extension RecordTable {
         return row
     }
 
-    /// Whether somebody seems to go through the rows one after the other, as after a long loop was saved.
+    /// Whether access looks sequential, as after a long loop was saved.
     private func isNext(_ number: Int64) -> Bool { number > lastRead && number &- lastRead <= 64 }
 
-    /// Reads a row and some of those behind it, which costs hardly more than the one.
+    /// Reads a row and some following ones, which costs little more than the one.
     private func readOn(from id: Element.ID) throws -> Element? {
         let statement = try following.prepared()
         var found: Element?
@@ -273,7 +273,7 @@ extension RecordTable {
     private static var rowsReadOn: Int { 32 }
     private static var bytesReadOn: Int { 32 << 10 }
 
-    /// Ids that are kept in memory.
+    /// The most ids that `storedIDs` keeps.
     private static var mostStoredIDs: Int { 10_000 }
 
     func readStoredIDs() throws -> Set<Element.ID>? {
@@ -282,7 +282,7 @@ extension RecordTable {
         return rows.count <= Self.mostStoredIDs ? Set(rows) : nil
     }
 
-    /// These rows are in SQLite now.
+    /// Updates `storedIDs` after a save.
     func noteStoredIDs(_ saved: RowLayer<Element>) {
         guard storedIDs != nil else { return }
         for slot in saved.slots where slot.isUsed {
@@ -300,7 +300,7 @@ extension RecordTable {
     }
 }
 
-/// The rows at the beginning of a scan that it passes over.
+/// Tracks the leading rows that a scan skips in SQLite.
 private struct SkippedRows<Element: Record> {
     private(set) var place: SkippedPlace<Element>?
     private(set) var hasGrown = false
@@ -308,7 +308,7 @@ private struct SkippedRows<Element: Record> {
     private var isAtBegin: Bool
     private let isCounted: Bool
 
-    /// - Parameter isCounted: whether a save would spare others to pass over them.
+    /// - Parameter isCounted: whether a save would spare later scans from skipping them.
     init(
         _ known: [ScanRequest<Element>: SkippedPlace<Element>],
         _ request: ScanRequest<Element>,
@@ -326,7 +326,8 @@ private struct SkippedRows<Element: Record> {
         if isAtBegin, !known.isEmpty { place = known[request.begin] }
     }
 
-    /// One more. Behind rows that nobody takes, the next scan passes over it again: so many are reason to save.
+    /// Records a skipped row. Unless it is a leading one, the next scan must skip it again; many such rows trigger a
+    /// save.
     @inline(__always)
     mutating func note(_ id: Element.ID, _ reader: RowReader, in changes: OpenChanges) {
         if let openColumn, isAtBegin, reader.isNull(at: openColumn) { isAtBegin = false }
@@ -338,7 +339,7 @@ private struct SkippedRows<Element: Record> {
         }
     }
 
-    /// A row that is not passed over.
+    /// Records a row that is not skipped.
     @inline(__always)
     mutating func end() { isAtBegin = false }
 }

@@ -1,17 +1,17 @@
 import InstanceRecords
 import Records
 
-/// A row as it was at a point that can be gone back to.
+/// An undo record: a row as it was at a rollback point.
 struct FormerRow {
     var place: Int
     var point: UInt64
-    /// Whether there was one: the next of `formerRows`.
+    /// Whether the row existed. If so, it is the next of `formerRows`.
     var hadRow: Bool
 }
 
-/// Points that can be gone back to. Nothing of this reaches SQLite.
+/// Undo records and rollback. None of this reaches SQLite.
 extension RecordTable {
-    /// Notes a row that is about to change.
+    /// Writes the undo record of a row that is about to change.
     @inline(__always)
     func note(_ place: Int) {
         let point = changes.point
@@ -48,7 +48,7 @@ extension RecordTable {
         var (count, rowCount) = (0, 0)
         while count < formers.count, formers[count].point < point {
             let place = formers[count].place
-            // What was changed once more since then may still be brought back.
+            // A row that was changed again since then may still be rolled back.
             if layer.slots[place].notedAt < point { free(place) } else { emptied.append(place) }
             if formers[count].hadRow { rowCount += 1 }
             count += 1
@@ -74,13 +74,13 @@ extension RecordTable {
                 enter(place)
             } else {
                 layer.clear(place)
-                // Its place may be needed once more by what was noted before.
+                // An earlier undo record may still need its slot.
                 emptied.append(place)
             }
         }
     }
 
-    /// Once nobody goes back any more, places that were needed for that alone are free.
+    /// Frees the slots that only undo records needed, once there are none.
     private func freeEmptied() {
         guard formers.isEmpty, !emptied.isEmpty else { return }
         for place in emptied { free(place) }

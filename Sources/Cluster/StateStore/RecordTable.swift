@@ -3,66 +3,65 @@ import InstanceRecords
 import Records
 import SQLite
 
-/// A table of records: what the state does with all of them alike.
+/// The operations that the state performs on every table, whatever its record type.
 protocol AnyRecordTable: AnyObject {
-    /// Takes back what was changed since the savepoint (`OpenChanges`).
+    /// Rolls back the changes since the savepoint (`OpenChanges`).
     func rollBackToSavepoint()
-    /// Takes back what was changed since a point.
+    /// Rolls back the changes since a point.
     ///
-    /// - Returns: whether there is more that can be taken back.
+    /// - Returns: whether undo records remain.
     func rollBack(to point: UInt64) -> Bool
-    /// What was changed before a point stays.
+    /// Commits the changes before a point, by dropping their undo records.
     ///
     /// - Returns: like `rollBack`.
     func keep(before point: UInt64) -> Bool
-    /// What the digest counts of the rows here beyond what SQLite has of the table.
+    /// The unsaved rows' contribution to the digest.
     func countChanges() -> ContentHash
-    /// Gives what differs away to be saved; more may change meanwhile. Nobody goes back behind this.
+    /// Freezes the changes for a save; new ones go to a fresh layer. No rollback may go back beyond this.
     ///
-    /// - Returns: what writes it, inside a transaction of the caller's, on any thread; nil if there is nothing.
+    /// - Returns: a closure that writes them, within the caller's transaction, on any thread; nil if there are none.
     func freeze() -> (() throws -> Void)?
     /// The next save adds the columns of a feature level before it writes rows.
     func writeColumns(of level: FeatureLevel)
-    /// SQLite has the columns of a feature level by now.
+    /// Called once SQLite has the columns of a feature level.
     func readColumns(of level: FeatureLevel)
-    /// What was given away is in SQLite.
+    /// Drops the frozen rows after they were saved.
     func settle()
-    /// What was given away is not in SQLite: everything is as before.
+    /// Merges the frozen rows back after a failed save.
     func thaw()
-    /// Makes the index by which the rows of an owner are found.
+    /// Builds the index that finds the rows of an owner.
     func prepareOwners() throws
-    /// Whether any are in memory.
+    /// Whether any rows are in memory.
     var hasRows: Bool { get }
     /// The rows that ended instances have here; nil if there are none.
     func packedRows(ofInstances keys: [Key]) throws -> PackedRowsWriter?
-    /// The instances with rows that somebody may take back to what they were at a point.
+    /// The instances with rows that could still be rolled back to a point.
     func instances(among keys: [Key], changedSince point: UInt64) throws -> [Key]
-    /// Drops the rows of some instances, or elements, that nothing is below.
+    /// Drops the never-saved rows of some instances or elements.
     ///
-    /// - Returns: what the digest counts for them.
+    /// - Returns: their contribution to the digest.
     func forget(ownedBy owners: [Key]) throws -> ContentHash
-    /// SQLite has lost a row that did not pass here.
+    /// Invalidates the caches for a row that was deleted directly in SQLite.
     ///
     /// - Parameter rowID: nil for a row without one.
     func forget(rowID: Int64?)
-    /// Rows were changed in SQLite without passing here.
+    /// Invalidates all caches after rows were changed directly in SQLite.
     func forgetAll()
-    /// Gives back its compiled statements until they are needed again. Not while it is being saved.
+    /// Frees its compiled statements until they are needed again. Must not be called during a save.
     func unloadStatements()
 }
 
-/// The rows of one kind of record: those that differ from SQLite's are in memory, in a layer over SQLite's; while they
-/// are being saved, what changes is in another layer over that. Statements follow from the declaration (`Record`).
+/// The rows of one record type. Unsaved changes are a layer in memory over SQLite; during a save, new changes go to a
+/// second layer above it. The statements are derived from the declaration (`Record`).
 ///
-/// What a method does with the rows of the records that change most is compiled for these
-/// (`docs/internals/storage.md`).
+/// The methods are specialised for the records that change most (`docs/internals/storage.md`).
 final class RecordTable<Element: Record>: AnyRecordTable {
-    /// Reads what was saved last.
+    /// Reads the last saved state.
     let database: Database
     let columns: [Column]
     let layout: RowLayout
     let changes: OpenChanges
-    /// Among the state's tables.
+    /// Its position among the state's tables.
     let tablePlace: Int
     @exclusivity(unchecked) private(set) var sql: RecordSQL
     @exclusivity(unchecked) private(set) var byKey: LazyStatement
@@ -75,47 +74,47 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     @exclusivity(unchecked) var scans: [ScanShape: Statement] = [:]
 
     @exclusivity(unchecked) var layer = RowLayer<Element>()
-    /// What is being saved.
+    /// The rows being saved.
     @exclusivity(unchecked) var frozen: RowLayer<Element>?
-    /// In the order of the changes.
+    /// The undo records, in the order of the changes.
     @exclusivity(unchecked) var formers: [FormerRow] = []
     @exclusivity(unchecked) var formerRows: [Element] = []
-    /// Places that may be empty, but are perhaps needed to go back.
+    /// Slots that may be empty, but that a rollback may still need.
     @exclusivity(unchecked) var emptied: [Int] = []
 
-    /// Those that were asked for, and those that let no two rows have the same values.
+    /// The indexes that scans have used, and the unique ones.
     @exclusivity(unchecked) var indexes: [MemoryIndex] = []
     /// The columns that they need.
     @exclusivity(unchecked) var indexedColumns: UInt64 = 0
     private let hasUniqueIndex: Bool
-    /// A row before a change and after it, and one that a scan looks at.
+    /// Reusable inspectors: for a row before a change, after it, and in a scan.
     @exclusivity(unchecked) private var before: RowInspector
     @exclusivity(unchecked) private var after: RowInspector
     @exclusivity(unchecked) var scanned: RowInspector
 
-    /// Rows as SQLite has them.
+    /// A cache of SQLite's rows.
     @exclusivity(unchecked) var recent = RowCache<Element>()
-    /// The last id that SQLite had no row for: who finds none is likely to insert it.
+    /// The last id that SQLite had no row for. A failed lookup is usually followed by an insert.
     @exclusivity(unchecked) var absent: Element.ID?
-    /// The number of the last row that was read by its id, or read along with one.
+    /// The number of the last row that was read by its id, or read ahead.
     @exclusivity(unchecked) var lastRead = Int64.max
-    /// Reads a row and those behind it.
+    /// Reads a row and those after it.
     @exclusivity(unchecked) private(set) var following: LazyStatement
-    /// Rows that stand side by side in an index, read together.
+    /// Cached ranges of adjacent index rows.
     @exclusivity(unchecked) var stretches = RowRanges<Element>()
-    /// Where the last scan of an instance's rows began that SQLite had to answer.
+    /// The start of the last scan of an instance's rows that went to SQLite.
     @exclusivity(unchecked) var lastScope: (index: Int, instance: Int64, scope: Int64)?
-    /// The ids of SQLite's rows, and perhaps some more, for a table whose rows have no row id; nil if they are too many
-    /// to know. Most are asked for when they come, and are not there.
+    /// A superset of SQLite's ids, for a table without row ids; nil if there are too many. It saves a query for each
+    /// insert, whose id is usually absent.
     @exclusivity(unchecked) var storedIDs: Set<Element.ID>?
-    /// No row id of SQLite's is greater; any number if rows have none, and nil if SQLite has no rows.
+    /// An upper bound of SQLite's row ids; any number if rows have none, and nil if SQLite has no rows.
     @exclusivity(unchecked) var highestStored: Int64?
-    /// The same of rows that came to memory since the last save began.
+    /// The same for the rows added to memory since the last save started.
     @exclusivity(unchecked) private var highestHere: Int64?
-    /// Short answers of SQLite, which stay right until something is stored.
+    /// Cached short results of SQLite, valid until the next save.
     @exclusivity(unchecked) var knownScans: [ScanRequest<Element>: KnownScan<Element>] = [:]
-    /// Up to where a scan has to pass over SQLite's first rows, since they are in memory. They stay there until
-    /// something is stored, so nobody looks at them a second time.
+    /// How far each scan must skip SQLite's leading rows, because they are in memory. That holds until the next save,
+    /// so they are not read twice.
     @exclusivity(unchecked) var passedRows: [ScanRequest<Element>: SkippedPlace<Element>] = [:]
 
     init(
@@ -142,10 +141,10 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         self.after = look
         self.scanned = look
         self.highestStored = try database.int64(sql.highestKey(hasRowID: layout.hasRowID))
-        // What cannot be read is found by whoever needs it.
+        // A read error surfaces later, when the rows are needed.
         if !layout.hasRowID { self.storedIDs = (try? readStoredIDs()) ?? nil }
-        // Rows that belong to no instance may be many before somebody asks for their order, and to make it then would
-        // take long.
+        // Tables that belong to no instance may grow large before their first scan, when building an index would be
+        // slow.
         let isApart = Element.table.owner == .none
         for index in Element.table.indexes where index.isUnique || isApart { _ = try memoryIndex(index) }
     }
@@ -157,8 +156,8 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         return try rowBelow(id)
     }
 
-    /// - Throws: `StateStoreError` if it does not fit the rows that are there (`misfit`), or into memory (`full`);
-    ///   they are as before then.
+    /// - Throws: `StateStoreError` if it conflicts with existing rows (`misfit`), or memory is full (`full`). Nothing
+    ///   has changed then.
     func insert(_ row: Element) throws {
         try changes.checkRoom()
         let id = row.id
@@ -178,7 +177,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         if hasUniqueIndex { enterAsSeen(place) } else { enter(place) }
     }
 
-    /// - Returns: whether the row is there.
+    /// - Returns: whether the row exists.
     /// - Throws: like `insert`.
     func update(_ id: Element.ID, _ change: (inout Element) -> Void) throws -> Bool {
         try changes.checkRoom()
@@ -221,7 +220,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         return layer.addSlot(id)
     }
 
-    /// - Returns: nil if the row is not there.
+    /// - Returns: nil if the row does not exist.
     @inline(__always)
     private func placeToChange(_ id: Element.ID) throws -> Int? {
         guard let place = try layer.places[id] ?? takeStored(id) else { return nil }
@@ -229,7 +228,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         return layer.slots[place].hasRow ? place : nil
     }
 
-    /// Takes a row from below that is about to change.
+    /// Copies a row from the layer below, before it is changed.
     private func takeStored(_ id: Element.ID) throws -> Int? {
         guard let row = try rowBelow(id) else { return nil }
         let place = addSlot(id)
@@ -241,26 +240,26 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         return place
     }
 
-    /// The row that `after` has seen is no longer looked for among those that are being saved.
+    /// Removes the row that `after` has inspected from the indexes of the rows being saved.
     private func leaveFrozen() {
         for position in indexes.indices {
             if let key = indexes[position].order.key(after.values) { frozen?.orders[position].remove(key) }
         }
     }
 
-    /// The form that a row has below is held as well.
+    /// Accounts for the memory of the row's copy from below.
     private func useStored(_ place: Int) {
         changes.bytes += MemoryLayout<Element>.stride + layer.slots[place].heldBytes
     }
 
-    /// A row has come to a place.
+    /// Indexes and accounts for a row that was put into a slot.
     func enter(_ place: Int) {
         after.begin(indexedColumns)
         layer.withRow(at: place) { $0?.fields(&after) }
         enterAsSeen(place)
     }
 
-    /// `after` has seen it.
+    /// The same for a row that `after` has already inspected.
     @inline(__always)
     private func enterAsSeen(_ place: Int) {
         layer.noteChange(place)
@@ -272,7 +271,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         }
     }
 
-    /// A row is about to go from a place.
+    /// Removes a slot's row from the indexes and the memory account.
     func leave(_ place: Int) {
         layer.noteChange(place)
         use(0, at: place)
@@ -284,7 +283,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         }
     }
 
-    /// A row has changed from what `before` has seen to what `after` has.
+    /// Updates the indexes for a row that changed from `before` to `after`.
     private func moveInIndexes(_ place: Int) {
         for position in indexes.indices {
             let (old, new) = (indexes[position].order.key(before.values), indexes[position].order.key(after.values))
@@ -295,7 +294,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         }
     }
 
-    /// - Parameter bytes: that the row keeps outside of itself.
+    /// - Parameter bytes: the row's heap allocations.
     @inline(__always)
     private func use(_ bytes: Int, at place: Int) {
         changes.bytes += bytes - layer.slots[place].heldBytes
@@ -306,7 +305,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         StateStoreError(.misfit, "Expected \(text) in table \(Element.table.name)")
     }
 
-    /// Whether the row that `after` has seen may be there beside all others.
+    /// Checks the row that `after` has inspected against the unique indexes.
     private func checkUnique(_ id: Element.ID) throws {
         for position in indexes.indices where indexes[position].isUnique {
             guard let values = indexes[position].order.declaredValues(after.values) else { continue }
@@ -358,7 +357,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
     func settle() {
         guard let saved = frozen.take() else { return }
         noteStoredIDs(saved)
-        // Nobody waits until all of them were looked at: those changed last are enough.
+        // Cache only the most recently changed rows, since visiting all would take too long.
         recent.forget { saved.places[$0] != nil }
         for place in saved.slots.indices.suffix(RowCache<Element>.places) where saved.slots[place].isUsed {
             if let row = saved.rows[place] { recent.keep(row, bytes: saved.slots[place].heldBytes) }
@@ -375,7 +374,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
             let place: Int
             if let known = layer.places[slot.id] {
                 place = known
-                // What is below is another one now.
+                // The row below has changed.
                 layer.noteChange(place)
             } else {
                 place = addSlot(slot.id)
@@ -389,7 +388,7 @@ final class RecordTable<Element: Record>: AnyRecordTable {
         }
     }
 
-    /// What SQLite has said may be wrong.
+    /// Invalidates SQLite's cached results.
     private func forgetAnswers() {
         absent = nil
         stretches.forget()

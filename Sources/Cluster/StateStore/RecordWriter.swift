@@ -2,8 +2,8 @@ import InstanceRecords
 import Records
 import SQLite
 
-/// Brings rows of one kind of record into SQLite as they are at the end, whatever they went through. What came and went
-/// in between is never written. Used by whoever saves.
+/// Writes the final values of one record type's changed rows to SQLite. Rows that were created and deleted in between
+/// are never written. Used by the saving thread.
 final class RecordWriter<Element: Record> {
     private let database: Database
     private let sql: RecordSQL
@@ -11,9 +11,9 @@ final class RecordWriter<Element: Record> {
     private let removal: LazyStatement
     /// One for each set of columns that changed together.
     @exclusivity(unchecked) private var updates: [UInt64: Statement] = [:]
-    /// Kept between changes, so that they need no memory of their own.
+    /// Reused between changes, to avoid allocations.
     @exclusivity(unchecked) private var collector = ValueCollector()
-    /// The columns of which no two rows may have the same values.
+    /// The columns of unique indexes.
     private let uniqueColumns: UInt64
 
     init(_ database: Database, _ sql: RecordSQL) {
@@ -26,7 +26,7 @@ final class RecordWriter<Element: Record> {
         }
     }
 
-    /// Writes what differs, inside a transaction of the caller's.
+    /// Writes the changed rows, within the caller's transaction.
     @_specialize(where Element == ElementInstanceRecord)
     @_specialize(where Element == ProcessInstanceRecord)
     @_specialize(where Element == JobRecord)
@@ -34,7 +34,7 @@ final class RecordWriter<Element: Record> {
     @_specialize(where Element == SubmissionReceiptRecord)
     func store(_ layer: RowLayer<Element>) throws {
         guard !layer.slots.isEmpty else { return }
-        // What goes may have the values of what comes, in an index that has them once.
+        // Delete first, since a removed row may have the same unique values as a new one.
         var replaced: Set<Int> = []
         for (place, slot) in layer.slots.enumerated() where slot.isStored {
             if let row = layer.rows[place] {

@@ -1,19 +1,18 @@
 import Records
 
-/// Rows that were read or written lately, as SQLite has them: a command asks for the same again and again. One for each
-/// place that a key can have.
+/// A direct-mapped cache of recently used rows, as SQLite has them. A command reads the same rows repeatedly.
 struct RowCache<Element: Record> {
     private static var mostBits: Int { 12 }
     static var places: Int { 1 << self.mostBits }
-    /// Longer rows are read when they are needed, so that the texts of a table's rows take eight megabytes at most.
+    /// Longer rows are not cached, so that the texts of a table's cached rows take eight megabytes at most.
     static var longestRow: Int { 2_048 }
 
     private var rows: [Element?] = []
-    /// The ids of the rows that are here, apart from them: most of the rows rest in slow memory.
+    /// The ids of the cached rows, stored separately so that a miss does not touch the rows.
     private var ids: [Element.ID?] = []
-    /// There are two to this power of places. They begin few: most tables of most groups have hardly any rows.
+    /// The base-2 logarithm of the number of slots. It starts small, since most tables of most groups have few rows.
     private var bits = 0
-    /// How many rows have come since the places became more.
+    /// The number of rows added since the cache last grew.
     private var arrivals = 0
 
     subscript(id: Element.ID) -> Element? {
@@ -21,14 +20,14 @@ struct RowCache<Element: Record> {
         return rows[place]
     }
 
-    /// Where a row is, if it is here.
+    /// The slot of a row, if it is cached.
     private func known(_ id: Element.ID) -> Int? {
         guard !ids.isEmpty else { return nil }
         let place = self.place(id)
         return ids[place] == id ? place : nil
     }
 
-    /// Notes a row that SQLite has.
+    /// Caches a row that SQLite has.
     ///
     /// - Parameter bytes: of its texts and blobs.
     mutating func keep(_ row: Element, bytes: Int) {
@@ -54,7 +53,7 @@ struct RowCache<Element: Record> {
         for case let row? in former { put(row) }
     }
 
-    /// The row is there no longer, or another one.
+    /// Evicts a row that was changed or deleted.
     mutating func forget(_ id: Element.ID) {
         guard let place = known(id) else { return }
         ids[place] = nil
@@ -72,7 +71,7 @@ struct RowCache<Element: Record> {
 
     mutating func forgetAll() { self = RowCache() }
 
-    /// Keys that are used together lie close together, and those of one table are every tenth or so.
+    /// A multiplicative hash, because keys used together are close, and those of one table are about every tenth.
     private func place(_ id: Element.ID) -> Int {
         Int(truncatingIfNeeded: (UInt64(truncatingIfNeeded: id.place) &* 0x9E37_79B9_7F4A_7C15) >> (64 - bits))
     }

@@ -2,12 +2,12 @@ import Identifiers
 import SQLite
 import StateMachine
 
-/// Binds the parameters of a statement one after the other. Every parameter is bound anew before each run, because
+/// Binds the parameters of a statement one after the other. Every parameter is bound again before each run, because
 /// SQLite keeps the values of the run before.
 struct ParameterWriter {
     private let statement: Statement
     private(set) var index: Int32 = 0
-    /// Of texts and blobs.
+    /// The total size of the bound texts and blobs.
     private(set) var bytes = 0
 
     @inline(__always)
@@ -40,7 +40,6 @@ struct ParameterWriter {
         try statement.bind(next(), value)
     }
 
-    /// Runs the statement.
     @inline(__always)
     func run() throws { try statement.run() }
 
@@ -62,9 +61,9 @@ struct ParameterWriter {
         return result
     }
 
-    /// Gives the rows one after the other, until `take` wants no more.
+    /// Visits the rows until `take` returns false.
     ///
-    /// - Returns: whether there are no more.
+    /// - Returns: whether all rows were visited.
     func visitRows(_ take: (inout RowReader) throws -> Bool) throws -> Bool {
         defer { statement.reset() }
         while try statement.step() {
@@ -79,7 +78,7 @@ struct ParameterWriter {
 struct RowReader {
     private let statement: Statement
     private var column: Int32 = -1
-    /// Of texts and blobs.
+    /// The total size of the texts and blobs read.
     private(set) var bytesRead = 0
 
     @inline(__always)

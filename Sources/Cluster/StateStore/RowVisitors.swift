@@ -125,7 +125,7 @@ enum ColumnValue: Equatable {
     }
 }
 
-/// Takes the fields of a record as the columns of a row. Nothing in it fails.
+/// Visits the fields of a record as the columns of a row. Cannot fail.
 protocol ColumnVisitor: FieldVisitor, ColumnWriter where Failure == Never {}
 
 extension ColumnVisitor {

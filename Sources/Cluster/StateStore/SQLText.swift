@@ -1,7 +1,7 @@
 import JSON
 import StateMachine
 
-/// A statement in the making: its text has a placeholder for each value.
+/// A statement under construction. Its text has a placeholder for each value.
 struct SQLText: Hashable, Sendable {
     private(set) var text = ""
     private(set) var values: [ViewValue] = []
@@ -18,8 +18,8 @@ struct SQLText: Hashable, Sendable {
         self.values.append(value)
     }
 
-    /// What stands in the parentheses behind IN: placeholders, or for a longer list one JSON array, which has no
-    /// limit on its length and gives the same statement for every list.
+    /// Appends the list of an IN: placeholders, or for a longer list one JSON array, which has no length limit and
+    /// gives the same statement for every list.
     mutating func append(values: [ViewValue]) {
         guard values.count > Self.placeholderLimit else {
             for (index, value) in values.enumerated() {

@@ -6,17 +6,17 @@ package import StateMachine
 struct ArchiveStatements {
     /// Whether any of `groupSize` instances has leftovers.
     let hasLeftovers: Statement
-    /// What hangs on elements and should have gone when they ended.
+    /// Delete the rows of elements that should have been deleted when those ended.
     let leftovers: [Statement]
-    /// One after the other for each group of instances; each has `groupSize` keys as parameters.
+    /// Run in order for each batch of instances; each has `groupSize` keys as parameters.
     let removals: [Statement]
 
-    /// What a statement costs before it finds its first row is shared by this many instances.
+    /// The number of instances that share a statement's setup cost.
     static let groupSize = 32
 
     init(_ database: Database, _ schema: Schema) throws {
         let keys = (1...Self.groupSize).map { "?\($0)" }.joined(separator: ",")
-        // What hangs on elements has no index by instance: it is found as long as the elements are known.
+        // Rows of elements have no index by instance, so they must be found while their elements still exist.
         let byElement = schema.records.compactMap { record -> (String, String)? in
             guard case .elementInstance(let column) = record.table.owner else { return nil }
             return (record.table.name, column)
@@ -43,15 +43,15 @@ struct ArchiveStatements {
 extension SQLiteState {
     static let finishedQuery = "SELECT processInstanceKey FROM finished_instance ORDER BY processInstanceKey LIMIT ?"
 
-    /// Instances that have ended together with their root as of the last commit, by key, at most `limit`: what may be
-    /// moved to the history.
+    /// Up to `limit` saved instances that have ended together with their root, by key. They may be moved to the
+    /// history.
     package func finishedInstances(limit: Int) throws -> [Key] {
         var parameters = ParameterWriter(finished)
         try parameters.write(Int64(max(0, limit)))
         return try parameters.rows { $0.key() }
     }
 
-    /// Lets the next commit delete all rows of instances that are safe in the history. Continuations stay: they are the
-    /// engine's queue of work, which takes each of them out itself. Forgotten by a rollback, and when the commit fails.
+    /// Makes the next commit delete all rows of instances that are safe in the history. Continuations stay: they are
+    /// the engine's work queue, and it removes them itself. A rollback or a failed commit cancels this.
     package func removeArchived(instances keys: [Key]) throws { leaving = (leaving ?? []) + keys }
 }

@@ -37,7 +37,7 @@ extension SQLiteState {
         return places
     }
 
-    /// The earliest time anything is due. A continuation is due at once: then the answer is 0, a time long past.
+    /// The earliest time anything is due. A continuation is due at once: then the result is 0, a time long past.
     package func nextDueTime() throws -> GroupTime? {
         if try !continuations(after: Key(0), limit: 1).isEmpty { return 0 }
         let times = [

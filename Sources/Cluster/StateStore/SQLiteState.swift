@@ -7,53 +7,51 @@ package import SQLite
 /// The state of one group: rows in memory over one SQLite database, `state.db` in the group's folder, with a
 /// write-ahead log.
 ///
-/// Used by one thread, that of the group; it is no `Sendable`. Other threads read through connections of their own
-/// (`file`, `openReader`), which see what was saved last.
+/// Used only by the group's thread, and not `Sendable`. Other threads read the last saved state through their own
+/// connections (`file`, `openReader`).
 ///
-/// **Changes** are in memory (`RecordTable`), where each notes the row before it: they can be taken back to a
-/// savepoint, or to what was kept last, and no statement of SQL runs for it. Reads show them over what SQLite has.
-/// Whoever lets them grow beyond `StateOptions.unsavedLimit` can change nothing more until some are saved.
+/// **Changes** are made in memory (`RecordTable`), each with an undo record. They can be rolled back to a savepoint or
+/// to the last committed batch without any SQL. Reads overlay them on SQLite's rows. Beyond
+/// `StateOptions.unsavedLimit`, no more changes are accepted until some are saved.
 ///
-/// **Saving** writes the rows as they were when it began, together with the position: the database is at any time the
-/// exact state of one index. Another thread may do it (`saving`), while more changes are made. When it fails they are
-/// in memory as before, and it may be tried again. Instances that come and go between two saves never get here
-/// (`takeEnded`).
+/// **Saving** writes the rows as they were when the save started, together with the position, so the database is always
+/// the exact state at one index. Another thread may run it (`saving`) while more changes are made. After a failure the
+/// rows are still in memory, and it can be retried. Instances that start and end between two saves never reach the
+/// database (`takeEnded`).
 ///
-/// **Durability.** Commits run with `synchronous=NORMAL`: they cost no sync. A power cut may take the newest of them
-/// away, whole transactions only and never an older one before a newer one; `position` says what is left, and the log
-/// supplies the rest. Every so often (`requestDurableCommit`) one commit runs with `synchronous=FULL`: it syncs the
-/// write-ahead log after its own pages, and with them all commits before it, so `durableAppliedIndex` becomes its
-/// index. The other way, a checkpoint after the commit, would write the pages a second time within the same moment, and
-/// would sync nothing at all while a reader holds the log's beginning. What an earlier process committed is made
-/// durable when the state is opened, whatever that process knew of it (`Database.settle`), so `durableAppliedIndex`
-/// begins with the position.
+/// **Durability.** Commits run with `synchronous=NORMAL`, without a sync. A power cut may lose the newest of them, but
+/// only whole transactions and in order; `position` says what is left, and the log supplies the rest. Periodically
+/// (`requestDurableCommit`) one commit runs with `synchronous=FULL`. That syncs the write-ahead log, including all
+/// earlier commits, so `durableAppliedIndex` becomes its index. A checkpoint after the commit would instead write the
+/// pages twice, and would sync nothing while a reader holds the start of the log. Opening the state makes an earlier
+/// process's commits durable (`Database.settle`), so `durableAppliedIndex` starts at the position.
 ///
-/// **Checkpoints** never run inside a commit. Another thread may do them (`beginCheckpoint`), on a connection of its
-/// own: rows are read and written meanwhile.
+/// **Checkpoints** never run inside a commit. Another thread may run them (`beginCheckpoint`) on its own connection,
+/// while rows are read and written.
 ///
-/// **Digest.** SQLite tells of every row that a statement changes; what that does to the digest is counted at once and
-/// stored with the position. What rows in memory add to that is counted when somebody asks. See `StateDigest`.
+/// **Digest.** SQLite reports every row that a statement changes. The digest is updated at once and stored with the
+/// position. The contribution of unsaved rows is computed on demand. See `StateDigest`.
 ///
-/// **Errors** are SQLite's (`SQLiteError`): full disk, damaged file, failed device; and `StateStoreError` for rows that
+/// **Errors** are `SQLiteError` for a full disk, a damaged file or a failed device, and `StateStoreError` for rows that
 /// do not fit.
 package final class SQLiteState: TransactionalState, ScheduleReader {
-    /// What the last commit holds.
+    /// The position of the last commit.
     package private(set) var position: StatePosition
     /// The members of the group as the last commit holds them.
     package private(set) var membership: [UInt8]
-    /// The applied index that a power cut cannot take away any more. The log is needed from there on.
+    /// The applied index that survives a power cut. The log is needed from there on.
     package private(set) var durableAppliedIndex: LogIndex
-    /// How far the history must be that holds what has left this state (`HistoryArchiver.step`). The owner sets it
-    /// when the history has what is about to leave; it is stored along with the removal.
+    /// The history step that contains all instances removed from this state (`HistoryArchiver.step`). The owner sets it
+    /// once the history has the instances that are about to leave; it is stored with their removal.
     package var historyStep: Int64
     /// For connections of other threads; nil for a database in memory.
     package let file: StateFile?
     package let schema: Schema
 
-    /// Writes, for whoever saves.
+    /// The writing connection, used by saves.
     let database: Database
-    /// Reads what was saved last, for the group's thread: a save does not keep it waiting. The same connection for a
-    /// database in memory, where no other thread saves.
+    /// The group thread's connection to the last saved state, which a save does not block. For an in-memory database it
+    /// is the writing connection, since no other thread saves.
     private let reader: Database
     let finished: Statement
     private let options: StateOptions
@@ -61,27 +59,27 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     var tracker: ContentTracker { writer.tracker }
     let changes: OpenChanges
     let tables: [any AnyRecordTable]
-    /// Those whose rows belong to instances, and those whose rows hang on elements.
+    /// The tables whose rows belong to instances, and those whose rows belong to elements.
     let instanceTables: [any AnyRecordTable]
     let elementTables: [any AnyRecordTable]
     /// Positions in `tables`, by the numbers of their records.
     private let places: [Int?]
-    /// Instances whose rows go with the next save; nil for none.
+    /// Instances to delete with the next save; nil for none.
     var leaving: [Key]?
-    /// Instances that have ended since the last save, and that SQLite has nothing of.
+    /// Instances that have ended since the last save, and were never saved.
     package internal(set) var ended: [Key] = []
-    /// Those that were among them since then.
+    /// All instances added to `ended` since the last save.
     var knownEnded: Set<Key> = []
-    /// What the digest counts of rows that went to the history without ever being saved, since the last save.
+    /// The digest contribution of rows that were archived without being saved, since the last save.
     var departed = ContentHash()
-    /// The step that SQLite has.
+    /// The history step stored in SQLite.
     private var savedHistoryStep: Int64
     /// The feature level whose columns SQLite has.
     private var savedLevel: FeatureLevel
     /// As of the savepoint.
     private var leavingBefore: [Key]?
 
-    /// What was begun and is not ended.
+    /// A save in progress.
     private struct Begun {
         var saving: StateSaving
         var position: StatePosition
@@ -95,14 +93,14 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     }
 
     private var begun: Begun?
-    /// The checkpoint that was begun and is not ended, for another thread to run.
+    /// The checkpoint in progress, for another thread to run.
     package private(set) var checkpointing: StateSaving?
     private var isDurableCommitRequested = false
     private var bytesSinceDurableCommit = 0
     private var lastWALPages = 0
     private var nextCheckpointPages: Int
 
-    /// Opens the state in a folder that exists, and makes it if there is none.
+    /// Opens the state in a folder that exists, creating the state if needed.
     ///
     /// - Throws: `StateStoreError` for the database of another version or program, `SQLiteError` otherwise.
     package convenience init(folder: String, schema: Schema, options: StateOptions = StateOptions()) throws {
@@ -114,16 +112,16 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
                 journal: .wal,
                 synchronous: .normal,
                 pageBytes: options.pageBytes,
-                // Snapshots hold the lock of writers for a moment, which may last on a busy machine.
+                // Snapshots take the write lock briefly, which may be long on a busy machine.
                 busyTimeout: .seconds(60),
                 cacheBytes: options.cacheBytes,
                 autocheckpointPages: 0,
                 vfs: options.vfs
             )
         )
-        // The log is cut below what is durable here, so what an earlier process wrote must be durable before it counts.
+        // The Raft log is compacted below what is durable here, so an earlier process's writes must be durable first.
         try database.settle(options.settling, found: found)
-        // The log's file is cut back after a burst instead of keeping its greatest size for ever.
+        // Truncate the write-ahead file after a burst, instead of keeping its largest size.
         try database.execute("PRAGMA journal_size_limit=\(4 * options.checkpointBytes)")
         try self.init(database, schema, file: file, options: options) {
             let options = DatabaseOptions(
@@ -138,7 +136,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         }
     }
 
-    /// A state that is gone when it is released, for tests.
+    /// An in-memory state, for tests.
     package static func inMemory(schema: Schema, options: StateOptions = StateOptions()) throws -> SQLiteState {
         let database = try Database(
             path: ":memory:",
@@ -147,7 +145,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         return try SQLiteState(database, schema, file: nil, options: options) { database }
     }
 
-    /// - Parameter openReader: called when the tables are there.
+    /// - Parameter openReader: called once the tables exist.
     private init(
         _ database: Database,
         _ schema: Schema,
@@ -172,7 +170,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         let owners = schema.records.map { $0.table.owner }
         self.instanceTables = zip(tables, owners).filter { $0.1.isInstance }.map(\.0)
         self.elementTables = zip(tables, owners).filter { !$0.1.isInstance && $0.1 != .none }.map(\.0)
-        // So that letting rows go needs nothing from SQLite.
+        // So that dropping rows needs no query.
         for table in instanceTables + elementTables { try table.prepareOwners() }
         var places = [Int?](repeating: nil, count: 1 + Int(schema.records.last?.table.number ?? 0))
         for (place, record) in schema.records.enumerated() { places[Int(record.table.number)] = place }
@@ -188,19 +186,19 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         self.writer.tracker.content = content
     }
 
-    /// Gives back the pages that the connections have cached, for a group that is idle.
+    /// Frees the connections' page caches, for an idle group.
     ///
     /// - Returns: false, and does nothing, while another thread saves.
     @discardableResult
     package func releaseMemory() -> Bool {
         guard begun == nil, checkpointing == nil else { return false }
-        // Without it the pages only stay.
+        // Best effort: on failure the pages just stay cached.
         for connection in [database, reader] { try? connection.execute("PRAGMA shrink_memory") }
         return true
     }
 
-    /// Gives back what SQLite has parsed and compiled as well, for an idle group among many. Whoever needs it next has
-    /// it made again. Nothing is written or closed.
+    /// Also frees the parsed schema and compiled statements, for an idle group among many. They are rebuilt on demand.
+    /// Nothing is written or closed.
     ///
     /// - Returns: like `releaseMemory`.
     @discardableResult
@@ -271,7 +269,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         leavingBefore = leaving
     }
 
-    /// There is nothing to be done: the next savepoint takes its place.
+    /// Nothing to do: the next savepoint replaces it.
     package func releaseSavepoint() throws {}
 
     package func rollBackToSavepoint() throws {
@@ -290,7 +288,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         leaving = nil
     }
 
-    /// - Parameter body: says whether the table still has something to go back to.
+    /// - Parameter body: returns whether the table still has undo records.
     private func visitChanged(_ body: (any AnyRecordTable) -> Bool) {
         changes.visitTables { body(tables[$0]) }
     }
@@ -301,7 +299,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
 
     package var needsSavingSoon: Bool { changes.bytes >= options.unsavedBytes / 4 * 3 }
 
-    /// Scans pass over so many rows of SQLite's before it is cheaper to save.
+    /// Once scans have skipped this many of SQLite's rows, it is cheaper to save.
     private static let mostPassedRows = 5_000
 
     package func setMembership(_ bytes: [UInt8]) throws {
@@ -327,11 +325,11 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
 
     // MARK: Saving
 
-    /// The save that was begun, for another thread to run. If none has, `endSaving` does, as for a database in memory.
+    /// The save in progress, for another thread to run. If none does, `endSaving` runs it, as for an in-memory
+    /// database.
     package var saving: StateSaving? { file == nil ? nil : begun?.saving }
 
-    /// The feature level that the rows in memory have, as far as this program supports it. What open batches have
-    /// changed counts.
+    /// The feature level of the rows in memory, including open batches, capped at what this binary supports.
     func currentLevel() throws -> FeatureLevel {
         let supported = schema.catalogue.featureLevel
         guard savedLevel < supported else { return savedLevel }
@@ -339,7 +337,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     }
 
     package func beginSaving(_ position: StatePosition) throws {
-        // One after the other.
+        // Only one save runs at a time.
         try endSaving()
         if lastWALPages > 4 * options.checkpointBytes / options.pageBytes { try checkpointIfNeeded() }
         let members = try members()
@@ -404,13 +402,13 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         isDurableCommitRequested = false
     }
 
-    /// SQLite's rows were changed without passing through their tables.
+    /// Invalidates the caches after SQLite's rows were changed directly.
     func forgetRecentRows() { for table in tables { table.forgetAll() } }
 
-    /// Rows that went with instances are no longer there.
+    /// Evicts the cached rows of removed instances.
     private func forgetMovedRows() {
         let moved = tracker.takeMovedRows()
-        // To forget very many one by one keeps everybody waiting, and leaves little in the caches.
+        // Evicting very many one by one would stall the thread, and leave little in the caches anyway.
         guard moved.count < 10_000 else {
             for table in tables { table.forget(rowID: nil) }
             return
@@ -421,7 +419,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     }
 
     /// Makes the next save durable. The driver asks every five seconds; after `StateOptions.durableCommitBytes` it
-    /// happens without.
+    /// happens automatically.
     package func requestDurableCommit() { isDurableCommitRequested = true }
 
     // MARK: Checkpoints
@@ -429,20 +427,20 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     /// Bytes in the write-ahead log that a reader has to look through.
     package var walBytes: Int { walPages * options.pageBytes }
 
-    /// Whoever saves is adding to them.
+    /// The last known value during a save, which is adding pages.
     private var walPages: Int { begun == nil ? database.walPages : lastWALPages }
 
     /// Whether the write-ahead log has grown over the limit, and nobody is writing to it.
     package var isCheckpointDue: Bool { begun == nil && checkpointing == nil && walPages > nextCheckpointPages }
 
-    /// Has committed pages copied from the write-ahead log into the database by whoever runs `checkpointing`. What is
-    /// committed meanwhile is left for the next one.
+    /// Prepares a checkpoint of the write-ahead log, which the caller runs through `checkpointing`. Pages committed
+    /// meanwhile are left for the next one.
     package func beginCheckpoint() {
         guard checkpointing == nil, let file else { return }
         checkpointing = StateSaving { try file.checkpoint() }
     }
 
-    /// - Throws: what kept it from being done, but for a full disk: then a later one makes it good.
+    /// - Throws: the checkpoint's error, except for a full disk, after which a later checkpoint catches up.
     package func endCheckpoint() throws {
         guard let checkpointing else { return }
         self.checkpointing = nil
@@ -450,9 +448,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         do { try checkpointing.finish() } catch let error as SQLiteError where error.isDiskFull { return }
     }
 
-    /// Copies committed pages from the write-ahead log into the database if the log has grown over the limit. Waits for
-    /// nobody: pages that a reader still needs are left for a later call. Does nothing while something is being saved
-    /// or copied, or the disk is full: a later call makes it good.
+    /// Checkpoints the write-ahead log if it has grown over the limit. Never blocks: pages that a reader still needs
+    /// are left for a later call. Does nothing during a save or another checkpoint, or if the disk is full.
     ///
     /// - Returns: whether it did something.
     @discardableResult
@@ -468,7 +465,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         return true
     }
 
-    /// The log starts anew with the next commit, unless a reader keeps it; then further attempts wait for more.
+    /// The next commit resets the log unless a reader holds it. In that case, wait for more pages before trying again.
     private func putOffCheckpoint() {
         nextCheckpointPages = walPages + options.checkpointBytes / options.pageBytes / 4
     }

@@ -13,7 +13,7 @@ extension Schema {
         tables.filter { $0.table.since <= level.rawValue }.map(\.table.name)
     }
 
-    /// What belongs to the node alone, and the position, which is compared by itself and has the digest in it.
+    /// The tables that are local to the node, and the position, which is compared separately and contains the digest.
     static let untrackedTables = ["finished_instance", "store_property", "engine_position"]
 
     var trackedTables: [ContentTracker.Table] {
@@ -23,18 +23,18 @@ extension Schema {
 }
 
 extension StateDigest {
-    /// Rows that are there and rows that were archived: the sum does not depend on when the node archives.
+    /// Sums the present and the archived rows, so the digest does not depend on when the node archives.
     init(_ content: ContentTracker.Content) {
         let sum = content.rows + content.movedOut
         self.init(high: sum.first, low: sum.second)
     }
 }
 
-/// Computes a state's digest anew from its rows, to compare it with the one that is kept. All of one snapshot of the
-/// database, which keeps the write-ahead log from starting anew until the scan ends or is released: do not let it
-/// lie. In steps, so that the caller decides how fast it goes. Used by one thread.
+/// Recomputes a state's digest from its rows, to compare it with the stored one. Reads one snapshot of the database,
+/// which keeps the write-ahead log from being reset, so finish or release it promptly. Works in steps, at the caller's
+/// pace. Used by one thread.
 package final class DigestScan {
-    /// What the scan began with: the digest that is kept, and the position it belongs to.
+    /// The stored digest and its position, as of the start of the scan.
     package let expected: StateDigest
     package let position: StatePosition
 
@@ -63,8 +63,8 @@ package final class DigestScan {
         try? self.database.rollback()
     }
 
-    /// Reads up to `limit` rows more.
-    /// - Returns: the digest that follows from the rows, once all of them are read; the snapshot is given back then.
+    /// Reads up to `limit` more rows.
+    /// - Returns: the recomputed digest, once all rows are read. The snapshot is released then.
     package func advance(rows limit: Int) throws -> StateDigest? {
         var left = limit
         while left > 0 {
@@ -91,7 +91,7 @@ package final class DigestScan {
 
     private func finish() throws -> StateDigest {
         if self.database.isInTransaction { try self.database.rollback() }
-        // What was archived is no longer there: that part is taken as it is kept.
+        // Archived rows are gone, so their part is taken as stored.
         return StateDigest(ContentTracker.Content(rows: self.rows, movedOut: self.stored.movedOut))
     }
 }

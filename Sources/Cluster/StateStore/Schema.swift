@@ -3,23 +3,23 @@ package import StateMachine
 
 /// The tables of a group's state database.
 ///
-/// Most follow from the declarations of the modules' records (`Catalogue`). A column that a view shows
-/// (`View.fields`) has the view's name; what a view shows beyond that is found by join or computed:
+/// Most follow from the declarations of the modules' records (`Catalogue`). A column that a view shows (`View.fields`)
+/// has the view's name; what a view shows beyond that is found by join or computed:
 ///
 /// - `processDefinitionKey`, `rootProcessInstanceKey`, `tenantId`, `tags`, `businessId` of elements, variables, jobs,
 ///   incidents and user tasks: `process_instance` by `processInstanceKey`.
 /// - `processDefinitionId`, names, versions and tags: `process_definition` by `processDefinitionKey`.
-/// - Words for states: columns named `state` and `mark` hold the raw values of the engine's enumerations.
-/// - A job's view field `state` is the column `mark`; the column `state` is where the job stands.
+/// - Names of states: columns named `state` and `mark` hold the raw values of the engine's enumerations.
+/// - A job's view field `state` is the column `mark`; the column `state` is the job's internal state.
 /// - An incident's `state`: 0 is ACTIVE, 1 is RESOLVED.
 /// - An element's `type` is the kind as the model names it (`serviceTask`); views show it in upper snake case. The
 ///   process itself has a row under the instance's key, `type` = `process`, which no view shows.
 /// - Lists of strings and headers are JSON texts; a variable's `value` is the text of one JSON value.
 /// - Times are milliseconds since 1970.
 ///
-/// `finished_instance` and `store_property` belong to the node alone: they are no part of what replicas have in common.
-/// So do the columns of `engine_position` with `Rows` and `Archived` in their names: what is archived when is up to
-/// the node, only their sum is common (`StateDigest`).
+/// `finished_instance` and `store_property` are local to the node, and not replicated. So are the columns of
+/// `engine_position` with `Rows` and `Archived` in their names: each node archives at its own pace, so only their sum
+/// is the same on all replicas (`StateDigest`).
 package final class Schema: Sendable {
     /// The file format's mark (`PRAGMA application_id`): "ThSt".
     package static let applicationID: Int64 = 0x5468_5374
@@ -67,7 +67,7 @@ package final class Schema: Sendable {
         FeatureLevel(UInt32(clamping: max(level - firstLevel, 0) + 1))
     }
 
-    /// Everything a new database needs, one statement each, in order. It begins at the first feature level, like its
+    /// Everything a new database needs, one statement each, in order. It starts at the first feature level, like its
     /// group.
     package var statements: [String] {
         SchemaChange.all(for: tables, in: .state, at: .first, stored: StoredSchema()).map(\.sql) + Self.position

@@ -2,7 +2,7 @@ import SQLite
 import StateMachine
 
 extension Schema {
-    /// Makes the tables of a new database, or adds what an older one lacks, in one transaction.
+    /// Creates the tables of a new database, or adds what an older one lacks, in one transaction.
     ///
     /// - Throws: `StateStoreError` for a database that this version cannot use, `UpgradeFailure`.
     func prepare(_ database: Database, progress: UpgradeProgress? = nil) throws {
@@ -24,8 +24,8 @@ extension Schema {
         }
     }
 
-    /// Brings a file to a feature level, inside a transaction of the caller's. From then on, releases that do not
-    /// support the level refuse the file.
+    /// Brings a file to a feature level, within the caller's transaction. From then on, releases that do not support
+    /// the level refuse the file.
     func raise(
         _ database: Database,
         _ kind: DatabaseKind,

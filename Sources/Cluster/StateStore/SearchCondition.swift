@@ -1,14 +1,14 @@
 import InstanceRecords
 import Records
 
-/// Turns a filter into SQL. Nothing of a filter but numbers of its structure gets into the text: values are bound.
+/// Turns a filter into SQL. Values are always bound, so only the filter's structure reaches the text.
 struct SearchCondition {
-    /// How deep filters may be nested, and related views within: SQLite's parser gives up when a statement has about a
-    /// hundred unfinished parts, of which a related view takes nine, any other filter three.
+    /// The nesting limits for filters and for related views. SQLite's parser fails at a stack depth of about a hundred;
+    /// a related view takes nine, any other filter three.
     static let depthLimit = 10
     static let relatedLimit = 3
-    /// How many conditions and values filters may have. What the API lets through stays below, also with all that a
-    /// condition of its is made of here: who asks for more through it is told there.
+    /// The limits for conditions and values. The API's own limits are lower, even after its conditions are expanded, so
+    /// clients get their error there.
     static let conditionLimit = 4_000
     static let valueLimit = 200_000
     /// Operands of one AND or OR; more are grouped. SQLite takes each operator for one more level of an expression, of
@@ -159,7 +159,7 @@ struct SearchCondition {
         return result
     }
 
-    /// Goes from the row outwards, by keys alone: from an element to its scope, from a process to who called it.
+    /// Walks outwards from the row by keys alone: from an element to its scope, and from a process to its caller.
     private mutating func inside(_ key: Key, of table: ViewTable, aliases: TableAliases) throws -> SQLText {
         guard table.view == .incident else {
             throw SearchError.invalid("Expected incidents to be looked for inside of something, but got \(table.view)")

@@ -23,7 +23,7 @@ final class SearchDatabase {
 
     private static let mostKnownCounts = 64
     private static let mostKnownKeySets = 4
-    /// So few keys are looked up one by one.
+    /// Up to this many keys are looked up one by one.
     private static let fewKeys = 100
     /// Longer queries are not worth their memory.
     private static let longestKnownQuery = 4_096
@@ -32,13 +32,13 @@ final class SearchDatabase {
     static let sortedJSON = "thalweg_sorted_json"
 
     private let database: Database
-    /// Where rows are packed, for a connection that reads those.
+    /// The packed rows, for a connection that reads those.
     private let packs: PackStorage?
     private let overlay: SchemaOverlay?
     private let statementLimit: Int
     private var statements: [String: CachedStatement] = [:]
     private var uses: UInt64 = 0
-    /// Answers that stay right until somebody commits to the database.
+    /// Results that stay valid until the next commit to the database.
     private var known = CachedResults(version: nil)
     private var containsStatement: Statement?
     private var lastContained: (key: Int64, isContained: Bool)?
@@ -72,7 +72,7 @@ final class SearchDatabase {
 
     /// Ends the snapshot if there is one.
     func endSnapshot() {
-        // A read transaction has nothing to lose: if it cannot be ended, closing the connection does.
+        // Harmless for a read transaction: if the rollback fails, closing the connection ends it.
         try? self.database.rollback()
     }
 
@@ -114,7 +114,7 @@ final class SearchDatabase {
 
     // MARK: Queries
 
-    /// The first entries of the query after a place, in its order.
+    /// The first entries of the query after a position, in its order.
     /// - Parameters:
     ///   - scan: `SearchQuery.scan`.
     ///   - take: called for each entry with its instance's key; false ends the scan.
@@ -160,7 +160,7 @@ final class SearchDatabase {
         }
     }
 
-    /// The same for all rows of the query. Pages ask for it again and again, while the database changes only every few
+    /// The same for all rows of the query, cached: every page asks for it, while the database changes only every few
     /// seconds.
     func total(_ query: SearchQuery, limit: Int) throws -> Int {
         let sql = query.count()
@@ -222,7 +222,7 @@ final class SearchDatabase {
         try self.query("SELECT appliedIndex FROM engine_position", []) { try $0.step() ? $0.int64(0) : 0 }
     }
 
-    /// The applied index of the live state when the history was written last, as a partition knows it.
+    /// The live state's applied index when the history was last written, as recorded in a partition.
     func stateIndex() throws -> Int64 {
         let sql = "SELECT value FROM meta WHERE name = '\(HistorySchema.Property.stateIndex.rawValue)'"
         return try self.query(sql, []) { try $0.step() ? $0.int64(0) : 0 }
@@ -274,7 +274,7 @@ extension Statement {
     }
 }
 
-/// When the running query has to end. Shared by a reader and the connections it uses, on one thread at a time.
+/// The deadline of the running query. Shared by a reader and its connections, on one thread at a time.
 final class Deadline {
     private var end: ContinuousClock.Instant?
 

@@ -1,6 +1,6 @@
 /// Why a search or another query was not answered.
 package enum SearchError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The request makes no sense; the text says what was expected. The caller's fault.
+    /// The request is invalid, which is the caller's fault. The text says why.
     case invalid(String)
     /// It took longer than a query may, or no connection became free within that time.
     case timeLimit

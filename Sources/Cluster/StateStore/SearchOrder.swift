@@ -14,10 +14,10 @@ struct SearchOrder: Sendable {
 
     private(set) var criteria: [Criterion] = []
     private(set) var isKeyDescending: Bool
-    /// The only criterion runs with the key, so ordering by the key alone gives the same order without sorting.
+    /// Whether the only criterion increases with the key, so that key order gives the same result without sorting.
     let isByKeyAlone: Bool
 
-    /// - Parameter isByValues: whether rows of other groups are compared as well, whose keys do not run with these.
+    /// - Parameter isByValues: whether rows of other groups are compared too, whose keys are unrelated to these.
     init(view: View, sort: [SearchSort], isByValues: Bool = false) throws {
         let fields = view.fields
         guard sort.count <= fields.count else {
@@ -104,11 +104,11 @@ extension ViewValue {
     }
 }
 
-/// Where a row stands in the order, and where it is kept.
+/// A row's position in the order, and its source.
 struct SearchEntry: Sendable {
     /// Values of the criteria, if the order has any but the key.
     var values: [ViewValue]
     var key: Int64
-    /// Position of the database in the search's list; below zero for a row that is in memory alone.
+    /// Position of the database in the search's list; below zero for a row that is only in memory.
     var source: Int
 }

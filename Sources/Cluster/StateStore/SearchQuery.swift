@@ -1,24 +1,24 @@
 import StateMachine
 
-/// A search, checked and made ready to be asked of one database after the other: the same texts serve all of them.
+/// A validated search, ready to run on one database after the other with the same SQL.
 ///
-/// The order of the rows and the rows themselves are read apart: sorting handles the sort values and keys alone, and
-/// only the rows of the page are read in full.
+/// Order and content are read separately: sorting handles only sort values and keys, and only the page's rows are read
+/// in full.
 struct SearchQuery: Sendable {
-    /// Rows of a page.
+    /// The most rows of a page.
     static let rowLimit = 10_000
 
     let table: ViewTable
-    /// The order in which rows are looked for: the reverse of the asked one for what lies before a cursor.
+    /// The scan order: the reverse of the requested one when paging backwards.
     let order: SearchOrder
     /// The rows are found last first.
     let isReversed: Bool
     let limit: Int
     /// See `SearchRequest.byteLimit`.
     let byteLimit: Int?
-    /// Rows to pass over.
+    /// Rows to skip.
     let offset: Int
-    /// The place after which the rows lie, in the order of this query.
+    /// The position after which the rows lie, in the order of this query.
     let start: SearchEntry?
     /// Whether rows of instances that left the state may pass the filter.
     let concernsHistory: Bool
@@ -175,9 +175,9 @@ extension ViewField {
     }
 }
 
-/// The condition that a row comes after a place in an order.
+/// The condition that a row comes after a position in an order.
 ///
-/// A comparison of row values would be shorter, but SQL leaves it undecided for null, and it knows one direction only.
+/// A row value comparison would be shorter, but it is undefined for null and supports only one direction.
 private struct CursorCondition {
     let criteria: [SearchOrder.Criterion]
     let isKeyDescending: Bool
@@ -186,7 +186,7 @@ private struct CursorCondition {
 
     func sql(after place: SearchEntry) -> SQLText {
         var sql = SQLText()
-        // Lets an index find the place; the rest of the condition repeats it in full.
+        // A redundant bound that lets an index seek to the position.
         if let first = self.criteria.first, place.values[0] != .null, !(first.isDescending && first.isNullable) {
             sql.append("\(first.column.expression(self.aliases)) \(first.isDescending ? "<=" : ">=") ")
             sql.append(value: place.values[0])
@@ -208,8 +208,8 @@ private struct CursorCondition {
         return sql
     }
 
-    /// How many criteria are compared inside each other: SQLite's parser gives up at about a hundred unfinished
-    /// parts, of which each takes five.
+    /// The most criteria that are nested. SQLite's parser fails at a stack depth of about a hundred, and each takes
+    /// five.
     private static let nestingLimit = 8
 
     /// The same without nesting: for each criterion, that all before it are equal and it comes after.

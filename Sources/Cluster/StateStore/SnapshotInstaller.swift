@@ -2,7 +2,7 @@ import Identifiers
 import SQLite
 import StateMachine
 
-/// Puts a received snapshot in place as a new generation. Blocks: from a thread of the caller's own.
+/// Installs a received snapshot as a new generation. Blocks, so call it on a dedicated thread.
 package enum SnapshotInstaller {
     /// Compares received files with their manifest.
     /// - Parameter folder: where they are, under the names of the manifest.
@@ -11,7 +11,7 @@ package enum SnapshotInstaller {
         for file in manifest.files { try self.verify(file, in: folder) }
     }
 
-    /// As `verify(_:in:)`, for one file: as soon as it is there.
+    /// Like `verify(_:in:)`, for one file.
     package static func verify(_ file: SnapshotFile, in folder: String) throws {
         let size = try Folder.size(of: "\(folder)/\(file.name)")
         guard size == file.byteCount else {
@@ -25,15 +25,15 @@ package enum SnapshotInstaller {
         }
     }
 
-    /// Makes files that were received and verified the state and the history of a generation, durably: after this
-    /// `StateFolder.open` opens it, with all that it holds being durable. A generation that is in use is not touched; a
-    /// crash before the end leaves garbage that `StateFolder.removeAll(except:)` removes.
+    /// Durably installs verified files as the state and history of a generation, which `StateFolder.open` can then
+    /// open. The generation in use is not touched. A crash leaves garbage that `StateFolder.removeAll(except:)`
+    /// removes.
     /// - Parameters:
-    ///   - incoming: the folder of the files, on the file system of the state; they are moved away from there.
-    ///   - generation: a new one. What an earlier attempt left of it is replaced.
+    ///   - incoming: the folder of the files, on the state's file system. They are moved out of it.
+    ///   - generation: a new one. Leftovers of an earlier attempt are replaced.
     ///   - current: the generation in use.
-    ///   - areRowsChecked: whether `check` has found nothing.
-    /// - Throws: `StateStoreError` (`invalidSnapshot`) if the database is not what the manifest says, `FolderError`,
+    ///   - areRowsChecked: whether `check` has already passed.
+    /// - Throws: `StateStoreError` (`invalidSnapshot`) if the database does not match the manifest, `FolderError`,
     ///   `SQLiteError`.
     package static func install(
         _ manifest: SnapshotManifest,
@@ -55,7 +55,7 @@ package enum SnapshotInstaller {
         if !areRowsChecked { try self.check(state, manifest) }
         try self.makeOwn(state, manifest)
         if folder.historyPath != nil { try self.checkHistory(manifest, in: incoming) }
-        // The state last: a generation without its history must never be there.
+        // The state goes last, so that a generation never exists without its history.
         if let historyPath = folder.historyPath {
             let history = HistoryFolder.path(in: historyPath, group: folder.group, generation: generation)
             let names = manifest.files.compactMap { file in
@@ -67,7 +67,7 @@ package enum SnapshotInstaller {
         try Folder.removeTree(incoming)
     }
 
-    /// The log that follows begins after the state: what the history lacks before that would never come.
+    /// The history must reach the state's index, because the log that follows starts after it.
     private static func checkHistory(_ manifest: SnapshotManifest, in incoming: String) throws {
         let newest = manifest.files.compactMap { file in
             SnapshotFile.historyStart(file.name).map { (start: $0, name: file.name) }
@@ -82,7 +82,7 @@ package enum SnapshotInstaller {
         }
     }
 
-    /// Moves files into a new folder, which appears whole and durable or not at all.
+    /// Moves files into a new folder, atomically and durably.
     private static func place(_ names: [(source: String, target: String)], from incoming: String, at path: String)
         throws
     {
@@ -99,9 +99,9 @@ package enum SnapshotInstaller {
         try Folder.synchronize(Folder.parent(of: path))
     }
 
-    /// Checks a received database and makes it this node's own: everything in it counts as durable, so the caller syncs
-    /// the file before it is used. Leaves no write-ahead file. On any registered file system, a simulated one too.
-    /// - Throws: `StateStoreError` (`invalidSnapshot`) if it is not what the manifest says, `SQLiteError`.
+    /// Checks a received database and marks all its content as durable, so the caller must sync the file before using
+    /// it. Leaves no write-ahead file. Works on any registered file system, including a simulated one.
+    /// - Throws: `StateStoreError` (`invalidSnapshot`) if it does not match the manifest, `SQLiteError`.
     package static func prepare(_ file: StateFile, as manifest: SnapshotManifest) throws {
         try self.check(file, manifest)
         try self.makeOwn(file, manifest)
@@ -133,7 +133,7 @@ package enum SnapshotInstaller {
     package static func check(_ file: StateFile, _ manifest: SnapshotManifest, rest: SnapshotMaker.Rest = { _ in })
         throws
     {
-        // Exclusive, for it stays without shared memory; what is read is compared with what is kept in the rows.
+        // Exclusive mode, so that no shared-memory file is created.
         let database = try Database(
             path: file.path,
             options: DatabaseOptions(access: .readWrite, isExclusive: true, autocheckpointPages: 0, vfs: file.vfs)

@@ -2,7 +2,7 @@ package import Identifiers
 import SQLite
 package import StateMachine
 
-/// Makes snapshots of a group's state and history while both are in use. Blocks: from a thread of the caller's own.
+/// Makes snapshots of a group's state and history while both are in use. Blocks, so call it on a dedicated thread.
 package enum SnapshotMaker {
     /// What a copy of a state holds.
     package struct Summary: Hashable, Sendable {
@@ -12,18 +12,18 @@ package enum SnapshotMaker {
         package var digest: StateDigest
     }
 
-    /// Told after each piece how many bytes were copied since the last call. May wait, to leave the disk to others;
-    /// ends the work by throwing.
+    /// Called after each piece with the bytes copied since the last call. May wait to throttle the disk, or throw to
+    /// cancel.
     package typealias Pace = (_ bytes: Int) throws -> Void
-    /// Told, while rows are checked, how long the last ones took. May wait, to leave the processor to others.
+    /// Called while rows are checked, with the time that the last ones took. May wait to throttle the processor.
     package typealias Rest = @Sendable (_ worked: Duration) -> Void
 
     /// Pins a snapshot and copies it at once into an empty folder, with links where it can (`PinnedSnapshot`).
     ///
     /// - Parameters:
-    ///   - onDraft: told before the first byte is copied what there will be (`PinnedSnapshot.draft`).
+    ///   - onDraft: receives the draft manifest before the first byte is copied (`PinnedSnapshot.draft`).
     ///   - waitForHistory: called as long as the history is behind the state; waits a moment, or throws.
-    /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`; the folder is to be removed then.
+    /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`; the caller must then delete the folder.
     package static func make(
         group: GroupID,
         from live: StateFile,
@@ -58,8 +58,8 @@ package enum SnapshotMaker {
         )
     }
 
-    /// Copies the database of a state, as one moment sees it, without the writer's noticing. The files may be on any
-    /// registered file system, a simulated one too.
+    /// Copies a consistent view of a state's database, without blocking the writer. The files may be on any registered
+    /// file system, a simulated one too.
     /// - Throws: `SQLiteError`, `StateStoreError`.
     package static func copyDatabase(
         from live: StateFile,
@@ -75,7 +75,7 @@ package enum SnapshotMaker {
         return summary
     }
 
-    /// A state that is wrong must not spread: its own node finds out before another fetches it.
+    /// Verifies the copy before another node fetches it, so that a wrong state does not spread.
     private static func verify(_ copy: StateFile, _ digest: StateDigest) throws {
         let database = try Database(
             path: copy.path,

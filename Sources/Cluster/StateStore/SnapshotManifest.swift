@@ -7,7 +7,7 @@ package import StateMachine
 package struct SnapshotFile: Hashable, Sendable {
     package var name: String
     package var byteCount: UInt64
-    /// Of all bytes: notices damage on the way, not forgery; who sends is known by certificate.
+    /// The hash of all bytes. It detects damage in transit, not forgery; the sender is identified by its certificate.
     package var hash: ContentHash
 
     package init(name: String, byteCount: UInt64, hash: ContentHash) {
@@ -16,7 +16,7 @@ package struct SnapshotFile: Hashable, Sendable {
         self.hash = hash
     }
 
-    /// Describes a file that is at hand as a whole.
+    /// Describes a file whose content is in memory.
     package init(name: String, contents: [UInt8]) {
         var sum = SnapshotFileHasher()
         contents.withUnsafeBytes { sum.add($0) }
@@ -45,13 +45,13 @@ package struct SnapshotFile: Hashable, Sendable {
     }
 }
 
-/// Sums up a file of a snapshot while its bytes pass by, in order.
+/// Hashes a snapshot file as its bytes stream by.
 package struct SnapshotFileHasher: Sendable {
     private static let seed: UInt64 = 0x5468_536E
 
     private var hasher = ContentHasher(seed: Self.seed)
     private var byteCount: UInt64 = 0
-    /// A piece that ends within a word can only be the last one.
+    /// False if a piece other than the last ended within a word.
     package private(set) var isValid = true
 
     package init() {}
@@ -63,7 +63,7 @@ package struct SnapshotFileHasher: Sendable {
         byteCount += UInt64(piece.count)
     }
 
-    /// The file that these bytes make.
+    /// The manifest entry for the bytes so far.
     package func file(_ name: String) -> SnapshotFile {
         var hasher = hasher
         hasher.add(byteCount)
@@ -71,11 +71,10 @@ package struct SnapshotFileHasher: Sendable {
     }
 }
 
-/// What a snapshot is: the state it stands for and the files it is made of. Travels in Raft's snapshot message; the
-/// files follow on a stream of their own. The first file is the state's database, the others are partitions of the
-/// history.
+/// Describes a snapshot: its state's position and its files. Sent in Raft's snapshot message; the files follow on their
+/// own stream. The first file is the state's database, the others are partitions of the history.
 package struct SnapshotManifest: Hashable, Sendable {
-    /// The form of the bytes. Others are refused.
+    /// The encoding's version. Others are rejected.
     package static let formatVersion: UInt8 = 2
     /// Bounds of what is written and read.
     package static let fileLimit = 16_384
@@ -193,7 +192,7 @@ package struct SnapshotManifest: Hashable, Sendable {
         guard reader.isAtEnd else { throw DecodingFailure("Expected the end of a manifest, but got more bytes") }
     }
 
-    /// Names become names of files: only those that we give ourselves are taken, each once.
+    /// These become file names, so accept only names that we generate, each once.
     private func check() throws {
         guard self.membership.count <= StateLimits.membershipBytes, self.files.count <= Self.fileLimit else {
             throw Self.invalid("members and files within their bounds", "more")

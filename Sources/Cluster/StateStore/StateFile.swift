@@ -1,6 +1,6 @@
 package import SQLite
 
-/// Names the state database of a group, for connections beside the writer's. May be handed to any thread.
+/// Identifies a group's state database, for opening further connections. May be passed to any thread.
 package struct StateFile: Hashable, Sendable {
     /// The database's name inside the group's folder.
     package static let name = "state.db"
@@ -17,10 +17,11 @@ package struct StateFile: Hashable, Sendable {
     }
 
     /// Opens a connection that only reads. It sees what is committed when its transaction begins, never waits for the
-    /// writer, and keeps the write-ahead log from starting anew while its transaction is open: bound that time.
+    /// writer, and keeps the write-ahead log from being reset while its transaction is open, so keep that short.
     ///
     /// - Parameter cacheBytes: upper bound of the connection's page cache.
-    /// - Throws: `SQLiteError` if the file is missing or cannot be read, `StateStoreError` if its schema is another.
+    /// - Throws: `SQLiteError` if the file is missing or cannot be read, `StateStoreError` if its schema is
+    ///   unsupported.
     package func openReader(cacheBytes: Int = 8 << 20) throws -> Database {
         let options = DatabaseOptions(access: .readOnly, cacheBytes: cacheBytes, vfs: vfs)
         let database = try Database(path: path, options: options)
@@ -29,7 +30,7 @@ package struct StateFile: Hashable, Sendable {
         return database
     }
 
-    /// Copies committed pages from the write-ahead log into the database, as far as no reader needs it as it is.
+    /// Copies committed pages from the write-ahead log into the database, as far as readers allow.
     ///
     /// - Throws: `SQLiteError`.
     func checkpoint() throws {

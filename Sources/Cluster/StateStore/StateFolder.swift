@@ -46,8 +46,8 @@ package struct StateFolder: Hashable, Sendable {
     }
 
     /// Opens the state of a generation.
-    /// - Parameter mayCreate: whether a state that is not there is made. Only true when the group's log is new as well:
-    ///   else an empty state would stand for one that was lost.
+    /// - Parameter mayCreate: whether to create a missing state. True only if the group's log is new too; otherwise an
+    ///   empty state would hide a lost one.
     /// - Throws: `StateStoreError` (`missing`) if there is none, and as `SQLiteState.init`.
     package func open(_ generation: UInt64, mayCreate: Bool, options: StateOptions = StateOptions()) throws
         -> SQLiteState
@@ -66,8 +66,8 @@ package struct StateFolder: Hashable, Sendable {
         return try SQLiteState(folder: folder, schema: self.schema, options: options)
     }
 
-    /// Opens the history of a generation, and makes it if there is none; nil for a group without history.
-    /// - Parameter step: what the state rests on (`SQLiteState.historyStep`).
+    /// Opens the history of a generation, creating it if needed; nil for a group without history.
+    /// - Parameter step: the step that the state has recorded (`SQLiteState.historyStep`).
     /// - Throws: as `HistoryFolder.init`.
     package func openHistory(_ generation: UInt64, step: Int64 = 0) throws -> HistoryFolder? {
         try self.historyPath.map { path in
@@ -75,7 +75,7 @@ package struct StateFolder: Hashable, Sendable {
         }
     }
 
-    /// How far the history must be that belongs to a generation of the state; 0 if there is no state yet.
+    /// The step that a generation's history must have reached; 0 if there is no state yet.
     /// - Throws: `SQLiteError`, `StateStoreError` for a state that cannot be read.
     package func historyStep(of generation: UInt64) throws -> Int64 {
         let file = self.file(of: generation)
@@ -87,11 +87,11 @@ package struct StateFolder: Hashable, Sendable {
         return try PositionStatements.loadHistoryStep(reader)
     }
 
-    /// Generations that are there, by number.
+    /// The existing generations, in ascending order.
     package func generations() throws -> [UInt64] { try Folder.names(in: self.path).compactMap { UInt64($0) }.sorted() }
 
-    /// Deletes all other generations, and what was being received or sent. For the start, and after a change of
-    /// generation. Whoever has the old one open can go on reading it; to open it fails.
+    /// Deletes all other generations, and unfinished transfers. Called at start and after a change of generation. Open
+    /// connections to the old one can still read; new ones fail.
     /// - Throws: `FolderError`.
     package func removeAll(except current: UInt64) throws {
         try Self.remove(in: self.path, except: current)
@@ -115,7 +115,7 @@ package struct StateFolder: Hashable, Sendable {
     /// - Throws: `FolderError`.
     package func makeIncoming() throws -> String { try self.makeEmpty("incoming") }
 
-    /// A folder for files that are sent. The number tells apart several at a time; the caller removes it (`remove`).
+    /// A folder for files that are sent. The number distinguishes concurrent ones; the caller removes it (`remove`).
     /// - Throws: `FolderError`.
     package func makeOutgoing(_ number: UInt64) throws -> String { try self.makeEmpty("outgoing-\(number)") }
 

@@ -6,17 +6,17 @@ package struct StateOptions: Sendable {
     package var pageBytes: Int
     /// Upper bound of the writer's page cache.
     package var cacheBytes: Int
-    /// The same for the connection on which the group's thread reads. It begins anew after each save.
+    /// The same for the connection on which the group's thread reads. Each save invalidates it.
     package var readerCacheBytes: Int
-    /// Size of the write-ahead log from which on `checkpointIfNeeded` does something.
+    /// The size of the write-ahead log from which `checkpointIfNeeded` runs a checkpoint.
     package var checkpointBytes: Int
     /// Bytes written after which the next commit is made durable without being asked for.
     package var durableCommitBytes: Int
-    /// How much memory changes may take that are not on disk yet before they ought to be saved
-    /// (`SQLiteState.needsSaving`), and how much before no more are taken.
+    /// The memory of unsaved changes at which a save is due (`SQLiteState.needsSaving`), and at which changes are
+    /// refused.
     package var unsavedBytes: Int
     package var unsavedLimit: Int
-    /// What is done at opening with what an earlier process wrote; anything but `.rewrites` is for tests of tests.
+    /// How an earlier process's writes are treated at opening. Anything but `.rewrites` only serves to test the tests.
     package var settling: WriteAheadSettling
     /// The name of a registered SQLite file system, nil for the operating system's.
     package var vfs: String?

@@ -2,7 +2,7 @@ import Identifiers
 import InstanceRecords
 import SQLite
 
-/// The number of rows that a search has, besides those of its page.
+/// Counts the total rows of a search.
 extension StateReader {
     /// The number of rows, `countLimit` + 1 for any larger one; nil if counting took too long.
     func count(
@@ -14,7 +14,7 @@ extension StateReader {
         if self.crowded.contains(query, sources) { return Self.countLimit + 1 }
         self.deadline.set(end)
         do {
-            // Under load the newest packs are too many by themselves, and then nothing else needs counting.
+            // Under load the newest packs alone exceed the limit, so nothing else needs counting.
             if let packs = sources.first(where: \.isPacked),
                 try self.withSource(packs, { try self.total(query, $0, packs) }) ?? 0 > Self.countLimit
             {
@@ -47,7 +47,7 @@ extension StateReader {
         _ unsaved: UnsavedSearch?
     ) throws -> Int {
         let all = try self.total(query, database, source)
-        // Those that the live state has as well count there, so the total is at least as large.
+        // Rows that are also in the live state are counted there, so the total is at least as large.
         if all > Self.countLimit { return limit }
         if all == 0 { return 0 }
         // To look up each instance takes ten times as long.
@@ -76,15 +76,15 @@ extension StateReader {
         return try total - self.live.total(query, among: hidden) + unsaved.count()
     }
 
-    /// The instances that may be in the live state and in the history: those that have ended and wait to be removed.
-    /// Nil if they are too many, or if they are not all. That is so after a crash, until the state is as far again as
-    /// it was when the history was written.
+    /// The instances that may be both in the live state and in the history: ended ones that wait to be removed. Nil if
+    /// there are too many, or if the list is incomplete, as it is after a crash until the state has caught up with the
+    /// history.
     private func endedInstances(
         _ sources: [Source],
         _ unsaved: UnsavedSearch?
     ) throws -> [Int64]? {
         if let required = self.requiredStateIndex {
-            // The history goes on and on; what counts is how far it was when this reader looked first.
+            // The history keeps advancing, so use its position when this reader first checked.
             if required == .max, let newest = sources.first {
                 self.requiredStateIndex = try self.withSource(newest) { try $0.stateIndex() } ?? .max
             }
@@ -95,8 +95,8 @@ extension StateReader {
     }
 }
 
-/// The parts of the history that had more rows for a query than are counted. No ended instance ever changes and few are
-/// deleted, so that stays true for a while. Smaller numbers are never kept here: they grow at any moment.
+/// Caches the parts of the history that exceeded the counting limit for a query. Ended instances never change and few
+/// are deleted, so that stays true for a while. Smaller counts are not cached, since they can grow at any moment.
 struct CrowdedPartitions {
     private struct Question: Hashable {
         var sql: SQLText
@@ -108,7 +108,7 @@ struct CrowdedPartitions {
 
     private var times: [Question: ContinuousClock.Instant] = [:]
 
-    /// Whether one of these parts is known to be too many by itself.
+    /// Whether one of these parts alone is known to exceed the limit.
     func contains(_ query: SearchQuery, _ sources: [StateReader.Source]) -> Bool {
         guard !self.times.isEmpty else { return false }
         let sql = query.count()

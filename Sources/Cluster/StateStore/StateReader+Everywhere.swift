@@ -1,7 +1,7 @@
 import SQLite
 import StateMachine
 
-/// Filters that look at rows which no history has, such as the items of batch operations.
+/// Filters on rows that the history does not have, such as the items of batch operations.
 extension StateReader {
     /// The same search with a filter that every database can answer: such rows become the keys of the instances that
     /// they name.

@@ -2,7 +2,7 @@ import StateMachine
 
 /// Reads the rows of a page in full, once their order is known.
 extension StateReader {
-    /// Of the rows of a page that must not be cut short.
+    /// The size limit of a page that must not be truncated.
     private static let pageByteLimit = 128 << 20
 
     private struct PageTooLarge: Error {

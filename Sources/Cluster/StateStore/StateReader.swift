@@ -2,13 +2,12 @@ import Identifiers
 import SQLite
 import StateMachine
 
-/// The connections with which one thread at a time answers queries: one to the live state, one to each partition of the
-/// history that was needed lately.
+/// The connections with which one thread at a time answers queries: one to the live state, and one to each recently
+/// used partition of the history.
 ///
-/// **No row twice, none missing.** Rows move from the live state to the history while queries run: an instance is
-/// committed to the history first and deleted from the live state later. So the live state's snapshot is taken before
-/// the list of partitions and all of their snapshots: what the live snapshot does not hold any more is in the history
-/// by then. What it does hold counts, and is left out of the history.
+/// **No row twice, none missing.** Rows move to the history while queries run: an instance is committed to the history
+/// first and deleted from the live state later. So the live state's snapshot is taken before the partitions are listed
+/// and opened. Whatever it no longer holds is in the history by then; whatever it does hold is skipped in the history.
 ///
 /// `@unchecked Sendable`: the pool hands a reader to one thread at a time.
 final class StateReader: @unchecked Sendable {
@@ -19,7 +18,7 @@ final class StateReader: @unchecked Sendable {
     /// Rows are counted no further.
     static let countLimit = 10_000
 
-    /// What is searched of a partition in one go: its rows, or those that are packed.
+    /// One searchable part of a partition: its ordinary rows, or its packed ones.
     struct Source: Hashable {
         var partition: GroupTime
         var isPacked: Bool
@@ -39,7 +38,7 @@ final class StateReader: @unchecked Sendable {
     private var packed: Set<GroupTime> = []
     private let packs = PackCache()
     private var uses: UInt64 = 0
-    /// How far the live state must be to be as far as it was for the history; nil once it was.
+    /// The index that the live state must reach to have caught up with the history; nil once it has.
     var requiredStateIndex: Int64? = .max
 
     init(live: StateFile, history: HistoryFolder?) throws {
@@ -79,7 +78,7 @@ final class StateReader: @unchecked Sendable {
 
     // MARK: Sources
 
-    /// Partitions by age, the youngest first: what is asked for is more often young.
+    /// Newest first, since recent rows are asked for more often.
     func sources() -> [Source] {
         guard let history else { return [] }
         return history.partitions.reversed().flatMap { partition in
@@ -136,8 +135,8 @@ final class StateReader: @unchecked Sendable {
     // MARK: Search
 
     /// - Parameters:
-    ///   - unsaved: rows that lie over what is saved.
-    ///   - countEnd: when counting gives up, and tells what it knows.
+    ///   - unsaved: rows to overlay on the saved ones.
+    ///   - countEnd: when to stop counting and report a lower bound.
     func search(
         _ query: SearchQuery,
         over unsaved: UnsavedSearch? = nil,
@@ -156,7 +155,7 @@ final class StateReader: @unchecked Sendable {
         return page
     }
 
-    /// The entries of the page. What lies before it is passed in windows of bounded size.
+    /// The entries of the page. Earlier entries are skipped in windows of bounded size.
     private func entries(
         _ query: SearchQuery,
         _ sources: [Source],
@@ -174,7 +173,7 @@ final class StateReader: @unchecked Sendable {
         return Array(window.dropFirst(offset))
     }
 
-    /// The first entries after a place, of all databases.
+    /// The first entries after a position, from all databases.
     private func window(
         _ query: SearchQuery,
         _ sources: [Source],
@@ -224,7 +223,7 @@ final class StateReader: @unchecked Sendable {
                 isDone = run.count == count
                 return !isDone
             }
-            // Entries that the live state holds were read in vain: what is missing for them comes after the last one.
+            // Some entries were skipped as duplicates of the live state, so continue after the last one.
             guard !isDone, read == count, let last else { return run }
             scan = query.scan(after: last)
         }
@@ -254,7 +253,7 @@ final class StateReader: @unchecked Sendable {
         return merged
     }
 
-    /// Whether rows in memory lie over just what is saved here.
+    /// Whether the unsaved rows are based on exactly this saved state.
     func fits(_ unsaved: UnsavedRows) throws -> Bool {
         try self.live.appliedIndex() == Int64(clamping: unsaved.savedIndex.rawValue)
     }

@@ -1,12 +1,12 @@
 import Dispatch
 import Synchronization
 
-/// A save, or a checkpoint: done once, by whoever comes first, the thread that it was given to or the one that needs
-/// it.
+/// A save or checkpoint that runs once, on whichever thread claims it first: the one that it was given to, or the one
+/// that needs its result.
 ///
-/// `@unchecked Sendable`: who has claimed the work runs it and notes how it went; the others read that behind `isDone`.
+/// `@unchecked Sendable`: the claiming thread runs the work and stores the result, which others read after `isDone`.
 package final class StateSaving: @unchecked Sendable {
-    /// Gone once it is done: whoever still holds this keeps no file open.
+    /// Released when done, so that this object keeps no file open.
     private var work: (() throws -> Void)?
     private let isClaimed = Atomic(false)
     private let hasEnded = Atomic(false)
@@ -15,7 +15,7 @@ package final class StateSaving: @unchecked Sendable {
 
     init(_ work: @escaping () throws -> Void) { self.work = work }
 
-    /// Does it, unless somebody has begun.
+    /// Runs the work, unless another thread has claimed it.
     package func run() {
         guard !isClaimed.exchange(true, ordering: .relaxed) else { return }
         perform()
@@ -28,17 +28,16 @@ package final class StateSaving: @unchecked Sendable {
         do { try work?() } catch { failure = error }
     }
 
-    /// Whether somebody has done it.
     package var isFinished: Bool { hasEnded.load(ordering: .acquiring) }
 
-    /// Nobody wants it any more. Waits for who is at it, for what it uses is about to go.
+    /// Cancels the work, or waits for it if it is running, because its resources are about to be released.
     func abandon() {
         if isClaimed.exchange(true, ordering: .relaxed) { if !isFinished { isDone.wait() } } else { work = nil }
     }
 
-    /// Called once, by whoever began to save.
+    /// Runs the work or waits for it. Called once, by the thread that started the save.
     ///
-    /// - Throws: what kept it from being done.
+    /// - Throws: the work's error.
     func finish() throws {
         run()
         isDone.wait()

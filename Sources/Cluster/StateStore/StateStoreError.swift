@@ -12,17 +12,17 @@ package struct StateStoreError: Error, Hashable, Sendable, CustomStringConvertib
         case invalidRow
         /// A state that must be there is not.
         case missing
-        /// The rows are not those whose digest is kept: something changed them behind our back.
+        /// The rows do not match the stored digest.
         case otherRows
-        /// A snapshot that is not what its manifest says, or not what is wanted.
+        /// A snapshot that does not match its manifest, or is not the requested one.
         case invalidSnapshot
-        /// More than a state keeps.
+        /// A value exceeds a size limit.
         case tooLarge
-        /// A row that does not fit those that are there.
+        /// A row that conflicts with existing rows.
         case misfit
-        /// Memory has no room for more changes until some are on disk.
+        /// No more changes fit into memory until some are saved.
         case full
-        /// Entries of the event stream that do not follow upon those that are there.
+        /// Entries that would leave a gap in the event stream.
         case gap
         /// A database in memory has no second connection.
         case noFile

@@ -2,11 +2,11 @@ import Identifiers
 import SQLite
 import StateMachine
 
-/// Writes a state into its database: changed rows, what leaves for the history, and the position that it is then at.
+/// Writes a save to the database: the changed rows, the removal of archived instances, and the new position.
 ///
-/// Used by one thread at a time, that which saves; the group's thread reads on a connection of its own.
+/// Used by one saving thread at a time; the group's thread reads on its own connection.
 final class StateWriter {
-    /// What is to be written.
+    /// The content of one save.
     struct Order {
         var position: StatePosition
         var isDurable: Bool
@@ -14,9 +14,9 @@ final class StateWriter {
         var tables: [() throws -> Void]
         /// Instances that have ended.
         var ended: [Key]
-        /// Instances whose rows go.
+        /// Instances whose rows are deleted.
         var leaving: [Key]
-        /// What the digest counts of rows that have left before they were ever written.
+        /// The digest contribution of rows that were archived without ever being saved.
         var departed: ContentHash
         /// Nil if it is that of the last save.
         var historyStep: Int64?
@@ -41,13 +41,13 @@ final class StateWriter {
         self.finished = LazyStatement(database) { StateWriter.noteFinished }
     }
 
-    /// Gives back the large statements until they are needed again.
+    /// Frees the large statements until they are needed again.
     func unloadStatements() {
         finished.unload()
         archive = nil
     }
 
-    /// All or nothing.
+    /// Writes a save atomically.
     func write(_ order: Order) throws {
         let content = tracker.content
         // SQLite allows the switch only outside of transactions.
@@ -60,7 +60,7 @@ final class StateWriter {
             if !order.leaving.isEmpty { try remove(instances: order.leaving) }
             try finish(order)
         } catch {
-            // SQLite may have done so already. What failed first is what matters.
+            // SQLite may have rolled back already. The first error is the one that matters.
             try? database.rollback()
             tracker.restore(content)
             if order.isDurable { try? database.setSynchronous(.normal) }
@@ -78,14 +78,15 @@ final class StateWriter {
         try database.commit()
     }
 
-    /// Notes which instances may move to the history once this one has ended.
+    /// Records the instances that may move to the history now that this one has ended.
     private func note(ended key: Key) throws {
         var parameters = ParameterWriter(try finished.prepared())
         try parameters.write(key)
         try parameters.run()
     }
 
-    /// An instance waits for its root: a root that is gone was moved before. With a root go those below it.
+    /// A called instance waits for its root; a missing root was archived earlier. A root takes its called instances
+    /// along.
     private static let noteFinished = """
         INSERT OR IGNORE INTO finished_instance(processInstanceKey)
         SELECT processInstanceKey FROM process_instance AS instance
@@ -101,12 +102,12 @@ final class StateWriter {
     private func remove(instances keys: [Key]) throws {
         let archive = try self.archive ?? ArchiveStatements(database, schema)
         self.archive = archive
-        // Each node archives in its own time: for the digest the rows are still there.
+        // Each node archives at its own pace, so the digest still counts these rows.
         tracker.isMovingOut = true
         defer { tracker.isMovingOut = false }
         for start in stride(from: 0, to: keys.count, by: ArchiveStatements.groupSize) {
             let group = keys[start..<min(start + ArchiveStatements.groupSize, keys.count)]
-            // Hardly ever any: one look is cheaper than three deletions that find nothing.
+            // Leftovers are rare, and one lookup is cheaper than three deletions that find nothing.
             let hasLeftovers = try bind(group, to: archive.hasLeftovers).first { _ in true } ?? false
             for statement in (hasLeftovers ? archive.leftovers : []) + archive.removals {
                 try bind(group, to: statement).run()
@@ -114,7 +115,7 @@ final class StateWriter {
         }
     }
 
-    /// Parameters that are too many get the last key again.
+    /// Pads a short batch by repeating the last key.
     private func bind(_ group: ArraySlice<Key>, to statement: Statement) throws -> ParameterWriter {
         var parameters = ParameterWriter(statement)
         for position in 0..<ArchiveStatements.groupSize {

@@ -3,11 +3,11 @@ package import InstanceRecords
 import Records
 import Synchronization
 
-/// What a search has to know of rows that are in memory alone, as they were committed at one moment: those of its
-/// view's table, and the instances they belong to. Whoever has this needs no save to see everything.
+/// A point-in-time copy of the committed, unsaved rows that a search needs: those of its view's table, and their
+/// instances. With them, a search sees everything without a save.
 package struct UnsavedRows: Sendable {
     let view: View
-    /// How far the state is that was saved last. These rows lie over that one, and over no other.
+    /// The index of the last save. These rows are valid only on top of that state.
     let savedIndex: LogIndex
     let table: any DifferingTable
     let instances: DifferingRows<ProcessInstanceRecord>
@@ -22,12 +22,12 @@ enum MatchingRows {
     case notCounted
 }
 
-/// The rows of one table that differ from those that were saved last, or those of them that somebody needs.
+/// The rows of one table that differ from the last save, or the subset that a search needs.
 protocol DifferingTable: Sendable {
     var layout: [Column] { get }
-    /// Saved rows that are others by now, or gone.
+    /// Saved rows that have since been changed or deleted.
     var hidden: [Key] { get }
-    /// By place: whether a row may have been saved before.
+    /// By position: whether a row may have been saved before.
     var isSaved: [Bool] { get }
     var passing: MatchingRows { get }
 
@@ -44,18 +44,18 @@ protocol DifferingTable: Sendable {
 
 final class DifferingRows<Element: Record>: DifferingTable {
     let layout: [Column]
-    /// Of the rows, by place.
+    /// The rows' keys, by position.
     let keys: [Key]
     /// All rows that were looked at, copied or not.
     private let all: [CommittedPlace]
     let hidden: [Key]
     let isSaved: [Bool]
     let passing: MatchingRows
-    /// They never change. But fields can only be visited as if they might, and to copy each row for that takes longer
-    /// than the visit.
+    /// The rows never change, but visiting fields needs mutable access, and copying each row would cost more than the
+    /// visit.
     private let rows: Mutex<[Element]>
 
-    /// - Parameter chosen: where those rows are that were copied.
+    /// - Parameter chosen: the locations of the copied rows.
     fileprivate init(
         _ layout: [Column],
         _ rows: consuming [Element],
@@ -136,9 +136,9 @@ private struct CommittedPlaces {
 /// Which of the rows that differ are copied.
 enum RowChoice {
     case all
-    /// Nothing is told of any other.
+    /// Only this row; the others are not reported.
     case row(Key)
-    /// The keys of the others are told.
+    /// These rows, and the keys of the others.
     case rows([Key])
     /// The same, for those up to the end of a search's page.
     case page(UnsavedSelection)
@@ -201,7 +201,7 @@ extension RecordTable {
             let slot = frozen.slots[place]
             let key = Key(slot.id.number)
             if slot.isStored { all.hidden.append(key) }
-            // What has changed since then is in the layer over it.
+            // A row that has changed since is in the layer above.
             guard slot.hasRow, layer.places[slot.id] == nil else { return }
             all.places.append(CommittedPlace(key: key, place: place, layer: .frozen, isSaved: slot.isStored))
         }
@@ -219,7 +219,7 @@ extension RecordTable {
         return all
     }
 
-    /// By place, rows as they were before open batches changed them; nil where there was none.
+    /// By slot, the rows as they were before open batches changed them; nil where there was none.
     private func committedRows() -> [Int: Element?] {
         guard let open = changes.begins.first else { return [:] }
         var committed: [Int: Element?] = [:]
@@ -237,7 +237,7 @@ extension RecordTable {
 }
 
 extension RecordTable where Element == ProcessInstanceRecord {
-    /// Whether a saved instance has something else by now that rows of other tables show along with their own.
+    /// Whether a saved instance has changed a field that rows of other tables show through a join.
     fileprivate var hasMovedInstances: Bool {
         [layer, frozen].compactMap { $0 }.contains { layer in
             layer.storedCount > 0
@@ -251,10 +251,10 @@ extension RecordTable where Element == ProcessInstanceRecord {
 }
 
 extension SQLiteState {
-    /// More rows than this are sooner saved than copied.
+    /// Saving more rows than this is faster than copying them.
     private static let mostDifferingRows = 20_000
 
-    /// Those for which `unsavedRows` has an answer. The rows of others change with every instance, in several tables.
+    /// The views that `unsavedRows` supports. The rows of other views change with every instance, in several tables.
     package static let viewsInMemory: Set<View> = Set(columnsInMemory.keys)
 
     /// With the columns of their own tables.
@@ -266,7 +266,7 @@ extension SQLiteState {
     /// The rows of a view that a search has to add to what is saved.
     ///
     /// - Parameter key: of the only row that is asked for; nil for all of them.
-    /// - Returns: nil if what is saved can't be completed by them: then it has to be saved first.
+    /// - Returns: nil if the search needs a save instead.
     package func unsavedRows(of view: View, key: Key? = nil) -> UnsavedRows? {
         unsavedRows(of: view, key.map { .row($0) } ?? .all)
     }
@@ -287,7 +287,7 @@ extension SQLiteState {
     }
 
     private func unsavedRows(of view: View, _ choice: RowChoice) -> UnsavedRows? {
-        // What these change shows in rows that do not change themselves.
+        // Changes to these affect what unchanged rows show.
         guard table(DefinitionRecord.self).differingCount == 0, table(IncidentRecord.self).differingCount == 0
         else { return nil }
         let instances = table(ProcessInstanceRecord.self)

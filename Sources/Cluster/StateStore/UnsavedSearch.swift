@@ -1,25 +1,24 @@
 import InstanceRecords
 import Records
 
-/// What a search finds of the rows that are in memory alone: ordered, and shown, as a database would do it. Used by one
-/// thread.
+/// A search's matches among the unsaved rows, ordered and presented as a database would. Used by one thread.
 final class UnsavedSearch {
     private let rows: UnsavedRows
     private let order: SearchOrder
-    /// The rows up to the end of the page, in their order. Their source is the complement of their place.
+    /// The rows up to the end of the page, in order. Their source is the complement of their position.
     private let found: [SearchEntry]
     /// How many pass the filter; nil if they were not counted.
     private let passing: Int?
-    /// Whether the search has asked for that.
+    /// Whether the search has asked for the count.
     private(set) var needsCount = false
-    /// Made when the first saved row, or the first of the history, gets as far as that.
+    /// Built when the first saved or archived row needs them.
     private lazy var hiddenSet = Set(self.rows.table.hidden)
     private lazy var instanceSet = Set(self.rows.instances.present)
     /// For each field of the view, the column that it comes from: of the view's own table, or of the instance.
     private let columns: [Int?]
     private let instanceColumn: Int?
     private let definitionColumn: Int?
-    /// For definitions that were shown lately: what each field of the view takes from them.
+    /// A cache of the fields that the view takes from each definition.
     private var definitions: [ViewValue: [ViewValue]] = [:]
 
     init(_ rows: UnsavedRows, _ selection: UnsavedSelection) {
@@ -47,7 +46,7 @@ final class UnsavedSearch {
         self.definitionColumn = definitionsTable.position(of: "processDefinitionKey")
     }
 
-    /// Whether the search has asked for a number that is not known: its total is wrong then.
+    /// Whether the search needs a count that was not taken, which makes its total wrong.
     var lacksCount: Bool { self.needsCount && self.passing == nil }
 
     /// How many pass the filter.
@@ -56,13 +55,13 @@ final class UnsavedSearch {
         return self.passing ?? 0
     }
 
-    /// Saved rows that do not count.
+    /// Saved rows that are superseded.
     var hidden: [Int64] { self.rows.table.hidden.map(\.rawValue) }
-    /// Instances that are here: the history may have them as well, by now also those that were active.
+    /// Instances in memory. The history may have them too by now, even those that were active.
     var presentInstances: [Int64] { self.rows.instances.present.map(\.rawValue) }
 
-    /// Whether what a database has is not to be shown: a row that is another one here, or anything of an instance that
-    /// has not left the state.
+    /// Whether to hide a database's row: it is superseded in memory, or belongs to an instance that has not left the
+    /// state.
     func hides(_ key: Int64, inHistory: Bool) -> Bool {
         inHistory ? self.instanceSet.contains(Key(key)) : self.hiddenSet.contains(Key(key))
     }
@@ -74,7 +73,7 @@ final class UnsavedSearch {
 
     // MARK: Rows as the view shows them
 
-    /// - Parameter live: has what belongs to the row and is not in memory.
+    /// - Parameter live: supplies the related rows that are not in memory.
     func row(_ entry: SearchEntry, over live: SearchDatabase) throws -> ViewRow {
         let own = self.rows.table.values(~entry.source)
         let instance = try self.instance(of: own, live)

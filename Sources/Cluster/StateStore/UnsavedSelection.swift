@@ -7,28 +7,28 @@ package struct UnsavedSelection: Sendable {
     package let view: View
     /// A bit for each column it looks at.
     let wanted: UInt64
-    /// Whether the rows that pass the filter are counted. If not, most need no look.
+    /// Whether matching rows are counted. If not, most rows need not be inspected.
     var counts = true
     let query: SearchQuery
-    /// The same for searches that have the same total.
+    /// Equal for searches that have the same total.
     let totalQuery: SQLText
     private let filter: RecordFilter
     private let keyColumn: Int
     /// The columns it is ordered by, before the key.
     private let sorting: [Int]
-    /// The page lies among the first so many rows behind `start`.
+    /// The page lies within this many rows after `start`.
     private let depth: Int
     private let comparisonsPerRow: Int
 
     private var order: SearchOrder { self.query.order }
 
-    /// What a group's thread does for one search at most: a few milliseconds, like copying all rows.
+    /// The most work that a group's thread does for one search: a few milliseconds, like copying all rows.
     private static let mostComparisons = 100_000
     private static let greatestDepth = 256
 
-    /// - Returns: nil if the search needs a save: its view is not in memory, or its filter or its order needs more
-    ///   than the columns of the view's own table.
-    /// - Throws: `SearchError` for a search that makes no sense.
+    /// - Returns: nil if the search needs a save: its view is not in memory, or its filter or its order needs more than
+    ///   the columns of the view's own table.
+    /// - Throws: `SearchError` for an invalid search.
     package init?(_ request: SearchRequest) throws {
         guard SQLiteState.viewsInMemory.contains(request.view) else { return nil }
         let query = try SearchQuery(request)
@@ -60,7 +60,7 @@ package struct UnsavedSelection: Sendable {
     struct Ranking {
         private let selection: UnsavedSelection
         private var entries: [SearchEntry] = []
-        /// Nothing behind it can be on the page; nil until enough rows were seen.
+        /// No row after this one can be on the page; nil until enough rows were seen.
         private var last: SearchEntry?
         private(set) var count = 0
 
@@ -69,7 +69,7 @@ package struct UnsavedSelection: Sendable {
         /// Whether `add` has any use for the row with a key.
         func needs(_ key: Key) -> Bool { self.selection.counts || !self.isBehindPage(key.rawValue) }
 
-        /// As far as the key alone tells. Most rows of most searches are.
+        /// Judged by the key alone, which excludes most rows of most searches.
         private func isBehindPage(_ key: Int64) -> Bool {
             guard self.selection.sorting.isEmpty, let last = self.last?.key else { return false }
             return self.selection.order.isKeyDescending ? key < last : key > last

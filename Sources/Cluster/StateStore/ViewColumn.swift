@@ -1,8 +1,8 @@
 import Records
 import StateMachine
 
-/// The names that the tables of one level of a query go by. A view of instances calls its own table `instance` as well,
-/// a view of definitions `definition`.
+/// The table aliases of one level of a query. A view of instances also calls its own table `instance`, and a view of
+/// definitions `definition`.
 struct TableAliases: Hashable, Sendable {
     var own: String
     var instance: String
@@ -24,8 +24,8 @@ struct ViewColumn: Sendable {
     enum Form: Sendable {
         /// The expression's value is what filters and rows hold.
         case plain
-        /// Stored values stand for words: the raw column, the values of each word, and which values an index has that
-        /// does not have all.
+        /// Stored values stand for enumeration names: the raw column, the values of each name, and the values that each
+        /// partial index covers.
         case words(raw: @Sendable (TableAliases) -> String, stored: [String: [ViewValue]], indexed: [[Int64]])
         /// A boolean with a condition that finds the true rows faster than testing each.
         case condition(@Sendable (TableAliases) -> String)
@@ -35,8 +35,8 @@ struct ViewColumn: Sendable {
     /// SQL of the value that the view shows.
     var expression: @Sendable (TableAliases) -> String
     var form: Form
-    /// The value never falls while the row's key grows, so an order by it is the order by key: keys are given out one
-    /// after the other, and the group's time never goes back.
+    /// Whether the value never decreases as the key grows, so that sorting by it is sorting by key. Keys are issued in
+    /// sequence, and group time never goes back.
     var followsKey: Bool
 
     private init(
@@ -82,7 +82,7 @@ struct ViewColumn: Sendable {
     /// The same for every row. `literal` is SQL.
     static func constant(_ literal: String) -> ViewColumn { ViewColumn(joins: []) { _ in literal } }
 
-    /// A column of small numbers, each of which stands for a word. A word may have several numbers.
+    /// A column of small numbers, each of which stands for an enumeration name. A name may have several numbers.
     static func words(_ column: String, _ words: [ViewWord], in table: Table) -> ViewColumn {
         let indexed: [[Int64]] = table.indexes.compactMap { index in
             guard case .isOneOf(column, let values)? = index.condition else { return nil }

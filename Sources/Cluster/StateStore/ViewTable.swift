@@ -7,7 +7,7 @@ struct ViewTable: Sendable {
     let view: View
     let table: String
     let keyColumn: String
-    /// Rows of the table that no view shows are left out by it.
+    /// Excludes the table's rows that no view shows.
     let condition: (@Sendable (TableAliases) -> String)?
     /// By position of the view's fields.
     let columns: [ViewColumn]
@@ -100,7 +100,7 @@ struct ViewTable: Sendable {
     }
 }
 
-/// What a view shows that is no column, with SQL tuned by hand.
+/// Computed fields of views, with hand-tuned SQL.
 extension ViewTable {
     /// Rows of a table that no view shows are left out.
     private static let conditions: [String: @Sendable (TableAliases) -> String] = [
@@ -133,9 +133,8 @@ extension ViewTable {
         """,
     ]
 
-    /// What waits for a message in an instance, and the start events that do. The casts give both halves the same
-    /// column types, without which SQLite would not use their indexes. Every group has the start events; the first
-    /// shows them.
+    /// The subscriptions of instances and of message start events. The casts give both halves the same column types,
+    /// without which SQLite would not use their indexes. Every group has the start events, but only group 1 shows them.
     private static let messageSubscriptions = """
         (SELECT messageSubscriptionKey, messageName, correlationKey, processInstanceKey, elementInstanceKey, \
         elementId, processDefinitionId, tenantId, CAST(NULL AS INTEGER) AS startedKey FROM message_subscription \

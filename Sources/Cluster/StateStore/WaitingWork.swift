@@ -45,9 +45,9 @@ package struct WaitingWork: Sendable {
     /// The types of jobs that workers hold, or have just failed.
     package private(set) var typesInWork: Set<String> = []
 
-    /// Counts over indexes, on a connection of its own. Blocks.
+    /// Counts over indexes, on its own connection. Blocks.
     ///
-    /// - Parameter shouldContinue: asked every now and then.
+    /// - Parameter shouldContinue: polled periodically.
     package init(in file: StateFile, now: GroupTime, shouldContinue: @escaping () -> Bool) throws {
         let database = try file.openReader(cacheBytes: 256 << 10)
         database.setProgressHandler(every: 10_000, shouldContinue)

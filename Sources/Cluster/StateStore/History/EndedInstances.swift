@@ -3,17 +3,17 @@ package import InstanceRecords
 import Records
 import SQLite
 
-/// Instances that began and ended since the state was saved last: their rows go from memory straight to the history.
+/// Instances that started and ended since the last save. Their rows go from memory straight to the history.
 package struct EndedInstances: Sendable {
     package let keys: [Key]
-    /// How far the state was that they come from.
+    /// The applied index of the state that they come from.
     package let index: LogIndex
-    /// Of memory that their rows take.
+    /// The memory that their rows take.
     package let byteCount: Int
     /// The definitions of all of them.
     let definitions: [DefinitionRecord]
     let tables: [PackedRowsWriter]
-    /// Up to which feature level their rows may have added fields.
+    /// The highest feature level whose added fields their rows may have.
     let featureLevel: FeatureLevel
 
     /// The rows of all of them, table by table.
@@ -31,13 +31,12 @@ package struct EndedInstances: Sendable {
 }
 
 extension SQLiteState {
-    /// Instances that have ended for good and that SQLite has nothing of, for the history. They stay here until
-    /// `forgetEnded` says that it has them. Each is given once; what is saved in between moves as all others do
-    /// (`finishedInstances`).
+    /// Takes ended instances that were never saved, for the history. Their rows stay in memory until `forgetEnded`.
+    /// Each is returned once; one that is saved meanwhile is archived like all others (`finishedInstances`).
     ///
     /// - Parameters:
     ///   - limit: number of instances.
-    ///   - index: how far the state is.
+    ///   - index: the state's applied index.
     package func takeEnded(limit: Int, at index: LogIndex) throws -> EndedInstances? {
         guard limit > 0, !ended.isEmpty else { return nil }
         let candidates = ended.prefix(limit)
@@ -45,7 +44,7 @@ extension SQLiteState {
         var keys: [Key] = []
         var definitions: Set<Key> = []
         for key in candidates {
-            // Those that called others, and those whose result somebody may still ask for, take the longer way.
+            // Callers of other instances, and instances whose result may still be requested, are archived after a save.
             guard let instance = try processInstance(key), instance.awaitingRequest == nil,
                 try calledInstance(under: key) == nil
             else { continue }
@@ -53,7 +52,7 @@ extension SQLiteState {
             definitions.insert(instance.definitionKey)
         }
         guard !keys.isEmpty else { return nil }
-        // Whoever writes them appends then.
+        // Sorted, so that the history only appends.
         keys.sort()
         let used = try definitions.sorted().compactMap { try rows(DefinitionRecord.self).get($0) }
         let tables = try instanceTables.compactMap { try $0.packedRows(ofInstances: keys) }
@@ -71,10 +70,10 @@ extension SQLiteState {
         try rows(ProcessInstanceRecord.self).scan(ProcessInstanceRecord.root, [.integer(root.rawValue)], limit: 1).first
     }
 
-    /// Lets rows go that the history has by now.
+    /// Drops the rows of archived instances from memory.
     ///
-    /// - Returns: the instances that SQLite knows by now, or that an open batch looks at: they are to leave with a save
-    ///   (`removeArchived`).
+    /// - Returns: the instances that were saved meanwhile, or that an open batch has changed. They must leave with a
+    ///   save (`removeArchived`).
     package func forgetEnded(_ keys: [Key]) throws -> [Key] {
         let instances = table(ProcessInstanceRecord.self)
         var left: Set<Key> = []
@@ -85,7 +84,7 @@ extension SQLiteState {
         let gone = left.isEmpty ? keys : keys.filter { !left.contains($0) }
         let elementTables = elementTables.filter(\.hasRows)
         if !elementTables.isEmpty {
-            // What hangs on elements is found as long as these are known.
+            // Drop the rows that belong to elements first, while their elements can still be found.
             let elements = try table(ElementInstanceRecord.self).ids(ofInstances: gone)
             for table in elementTables { departed = departed + (try table.forget(ownedBy: elements)) }
         }
@@ -93,13 +92,13 @@ extension SQLiteState {
         return keys.filter { left.contains($0) }
     }
 
-    /// Notes instances whose end is certain now.
+    /// Records the instances whose end is now committed.
     func noteEnded(before point: UInt64) {
         let instances = table(ProcessInstanceRecord.self)
         for former in instances.formers {
             guard former.point < point else { return }
             let place = former.place
-            // What is open once more is looked at when that is certain.
+            // A row that an open batch has changed again is handled when that batch commits.
             guard instances.layer.slots[place].notedAt < point, !instances.layer.slots[place].isStored else { continue }
             instances.layer.withRow(at: place) { instance in
                 guard let key = instance?.key, instance?.state != .active, instance?.rootInstanceKey == key,

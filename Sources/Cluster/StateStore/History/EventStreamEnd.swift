@@ -1,9 +1,9 @@
 package import Identifiers
 
-/// Where the event stream of a group ends, and what may follow: it has no holes.
+/// The end of a group's event stream. Ensures that the stream has no gaps.
 package struct EventStreamEnd: Hashable, Sendable {
     package let group: GroupID
-    /// Of the last entry that is in the stream, or of the last one that is not part of it.
+    /// The index of the stream's last entry, or of the entry before its first.
     package private(set) var index: LogIndex
 
     package init(group: GroupID, index: LogIndex) {
@@ -11,7 +11,7 @@ package struct EventStreamEnd: Hashable, Sendable {
         self.index = index
     }
 
-    /// Those of the entries that the stream does not have; they follow upon its end, one after the other.
+    /// Returns the entries that the stream does not have yet, which must follow its end without a gap.
     /// - Throws: `StateStoreError` (`gap`).
     package func fresh(_ entries: [HistoryEntry]) throws -> ArraySlice<HistoryEntry> {
         let fresh = entries.drop { $0.index <= self.index }
@@ -28,6 +28,6 @@ package struct EventStreamEnd: Hashable, Sendable {
         return fresh
     }
 
-    /// The entries are in the stream.
+    /// Moves the end past entries that were appended.
     package mutating func advance(over fresh: ArraySlice<HistoryEntry>) { self.index = fresh.last?.index ?? self.index }
 }

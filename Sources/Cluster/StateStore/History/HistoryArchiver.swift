@@ -3,18 +3,18 @@ package import StateMachine
 
 /// Moves ended instances and the event stream to the history. Used by one thread.
 ///
-/// An instance is copied first, durably: out of memory if the state was not saved since it began (`EndedInstances`),
-/// and else out of the saved state. Then the group's thread lets it go. A crash in between leaves it in both, which
-/// readers expect and the next call finishes. Since the state becomes durable later than the history, a crash may also
-/// bring back what has left it long ago: so after a start nothing is copied until the state is as far as it was at the
-/// last copy, and then what the history has is looked up.
+/// An instance is first copied durably: from memory if it was never saved (`EndedInstances`), and otherwise from the
+/// saved state. Then the group's thread removes it. A crash in between leaves it in both, which readers expect and the
+/// next call resolves. The state becomes durable later than the history, so a crash can also bring back instances that
+/// left it long ago. After a start, nothing is therefore copied until the state has reached its index at the last copy,
+/// and the history is then checked for duplicates.
 package final class HistoryArchiver {
     /// Index of the last entry of the event stream that is durable in the history. The log may be truncated up to it.
     package private(set) var appliedIndex: LogIndex
-    /// Counts the history's transactions. What the state gives away is noted in it with the step that has it.
+    /// Counts the history's transactions. The state records the step that contains the instances that it has removed.
     package private(set) var step: Int64
 
-    /// Beyond this size the oldest partitions are deleted before their time; nil for no limit.
+    /// Beyond this size the oldest partitions are deleted early; nil for no limit.
     package var byteLimit: UInt64?
 
     private var live: StateFile
@@ -23,20 +23,20 @@ package final class HistoryArchiver {
     private let retention: Int64
     private let packedFrom: Int
     private var current: HistoryPartition?
-    /// Instances of the saved state that were found in the history after a start, and were not handed out since.
+    /// Instances of the saved state that were found in the history after a start, and not yet reported as archived.
     private var found: Set<Int64> = []
-    /// Instances that were handed out, and are perhaps still in the state; and with which step.
+    /// Instances that were reported as archived and may still be in the state, and the step of each.
     private var handedOut: Set<Int64> = []
     private var handedOutSteps: [(step: Int64, keys: [Int64])] = []
-    /// Applied index of the state from which on it is no older than what the history has from it.
+    /// The applied index that the state must reach to be as recent as what the history has from it.
     private var requiredStateIndex: Int64
     private var isRecovered = false
 
     /// - Parameters:
-    ///   - live: the state database; when it is replaced by another one, `switchTo` says so.
+    ///   - live: the state database; call `switchTo` when it is replaced.
     ///   - retention: how long the history is kept, from ten seconds to a hundred years.
-    ///   - packedFrom: so many instances that are added together are packed. Searches look at each pack, so there are
-    ///     to be few.
+    ///   - packedFrom: the smallest batch of instances that is packed. Searches visit every pack, so packs should be
+    ///     few.
     /// - Throws: `StateStoreError` or `SQLiteError` if the newest partition cannot be opened.
     package init(live: StateFile, folder: HistoryFolder, retention: Duration, packedFrom: Int = 256) throws {
         let seconds = min(max(retention.components.seconds, 10), 3_155_760_000)
@@ -50,8 +50,8 @@ package final class HistoryArchiver {
         try self.openNewest()
     }
 
-    /// Goes on with another state and the history that belongs to it, those of a snapshot. Keys that were handed out
-    /// before are not to be removed from the new state.
+    /// Switches to the state and history of a snapshot. Keys that were returned earlier must not be removed from the
+    /// new state.
     /// - Throws: `StateStoreError` or `SQLiteError` if the newest partition cannot be opened; the call may be repeated.
     package func switchTo(live: StateFile, folder: HistoryFolder) throws {
         self.current = nil
@@ -67,8 +67,7 @@ package final class HistoryArchiver {
         try self.openNewest()
     }
 
-    /// What keeps the history from being written: its newest partition is damaged or lost, so that nobody knows how
-    /// far it is.
+    /// Set if the newest partition is damaged or lost. The history's position is then unknown, so it cannot be written.
     package var damage: HistoryDamage? { self.folder.partitions.last.flatMap { self.folder.damage(of: $0.start) } }
 
     /// The last entry whose events or ended instances the history had when it was opened, or whose events it has now.
@@ -84,7 +83,7 @@ package final class HistoryArchiver {
         return end + self.retention
     }
 
-    /// Gives up the connection and its memory; the next call that needs it opens another.
+    /// Closes the connection to free its memory. It is reopened on demand.
     package func closeFiles() { self.current = nil }
 
     private func openNewest() throws {
@@ -100,7 +99,7 @@ package final class HistoryArchiver {
         try HistoryPartition(partition, in: self.folder, live: self.live, packedFrom: self.packedFrom)
     }
 
-    /// Begins the history of a new group.
+    /// Starts the history of a new group.
     /// - Parameter index: of the last entry that is not part of the event stream.
     /// - Throws: `StateStoreError` (`gap`) if there is a history.
     package func begin(after index: LogIndex, now: GroupTime) throws {
@@ -116,9 +115,9 @@ package final class HistoryArchiver {
 
     /// Copies ended instances of the saved state to the history, durably.
     /// - Parameter limit: number of instances.
-    /// - Returns: instances that are safe in the history, each once; the group's thread is to remove them from the
-    ///   state (`SQLiteState.removeArchived`), and to say when it has (`forgetHandedOut`).
-    /// - Throws: `SQLiteError`; the state is as before, and the call may be repeated.
+    /// - Returns: instances that are safe in the history, each once; the group's thread must remove them from the state
+    ///   (`SQLiteState.removeArchived`), and then report that (`forgetHandedOut`).
+    /// - Throws: `SQLiteError`; nothing has changed, and the call may be repeated.
     package func archive(limit: Int, now: GroupTime) throws -> [Key] {
         guard limit > 0 else { return [] }
         let partition = try self.partition(at: now)
@@ -131,16 +130,16 @@ package final class HistoryArchiver {
         return try self.handOut(wanted, partition)
     }
 
-    /// Writes instances that come from memory to the history, durably.
+    /// Writes instances from memory to the history, durably.
     ///
-    /// - Returns: those that are safe in the history; the group's thread is to let them go (`SQLiteState.forgetEnded`).
-    ///   None while it is not known what the history has: they leave the state in another way then.
+    /// - Returns: those that are safe in the history, which the group's thread must drop (`SQLiteState.forgetEnded`).
+    ///   None until the history's content is known after a start; they are then archived from the saved state.
     /// - Throws: like `archive`.
     package func add(_ ended: [EndedInstances], now: GroupTime) throws -> [Key] {
         guard !ended.isEmpty else { return [] }
         let partition = try self.partition(at: now)
         guard try self.recover(partition) else { return [] }
-        // What was saved meanwhile, or was brought back by a crash, may be there already and leaves with a save.
+        // Instances that were saved meanwhile, or restored by a crash, may already be archived. They leave with a save.
         let fresh = ended.filter { instances in
             !instances.keys.contains {
                 self.found.contains($0.rawValue) || self.handedOut.contains($0.rawValue)
@@ -160,16 +159,15 @@ package final class HistoryArchiver {
         return keys.map { Key($0) }
     }
 
-    /// The state has let go of all that was handed out with a step or before.
+    /// Records that the state has removed all instances archived up to a step.
     package func forgetHandedOut(through step: Int64) {
         let gone = self.handedOutSteps.prefix { $0.step <= step }
         for known in gone { self.handedOut.subtract(known.keys) }
         self.handedOutSteps.removeFirst(gone.count)
     }
 
-    /// Adds entries to the event stream, durably. Those it has already are passed over. The stream has no holes: what
-    /// does not follow upon what is there is refused.
-    /// - Parameter entries: one after the other.
+    /// Appends entries to the event stream, durably. Skips those that it already has, and rejects a gap.
+    /// - Parameter entries: consecutive entries.
     /// - Throws: `StateStoreError` (`gap`), `HistoryDamage`, `SQLiteError`.
     package func append(entries: [HistoryEntry], now: GroupTime) throws {
         if let damage { throw damage }
@@ -182,16 +180,16 @@ package final class HistoryArchiver {
     }
 
     /// Deletes partitions that ended longer ago than the retention, or that exceed `byteLimit`.
-    /// - Parameter readers: the group's pool, which gives up its connections to them.
-    /// - Returns: the partitions that are gone.
+    /// - Parameter readers: the group's pool, which closes its connections to them.
+    /// - Returns: the partitions that were deleted.
     @discardableResult
     package func dropExpired(now: GroupTime, readers: ReaderPool?) throws -> [HistoryFolder.Partition] {
         let excess = try self.excess(now: now)
         let expired = self.folder.partitions.filter { $0.end <= now + -self.retention || excess.contains($0) }
         guard let last = expired.last else { return [] }
-        // The newest partition knows how far the history is: that moves on to its successor first.
+        // The newest partition holds the history's position, so roll over before deleting it.
         let current = try self.partition(at: last == self.folder.partitions.last ? now : .min)
-        // First nobody expects them any more, then they go: a crash in between leaves files that nobody misses.
+        // Unlist them first, then delete them: a crash in between leaves only unreferenced files.
         try current.forget(expired)
         self.step = try current.value(.step)
         for partition in expired {
@@ -202,8 +200,8 @@ package final class HistoryArchiver {
         return expired
     }
 
-    /// The oldest partitions, as far as the history is too large with them. Only closed ones can go, so the newest is
-    /// closed early when it has an eighth of the limit.
+    /// The oldest partitions that make the history exceed its limit. Only closed ones can be deleted, so the newest is
+    /// closed early when it reaches an eighth of the limit.
     private func excess(now: GroupTime) throws -> [HistoryFolder.Partition] {
         guard let byteLimit, let newest = self.folder.partitions.last else { return [] }
         if try self.folder.byteCount(of: newest) > max(byteLimit / 8, 1 << 20) {
@@ -220,7 +218,7 @@ package final class HistoryArchiver {
         return []
     }
 
-    /// The partition that is written to at a time; the one before it is closed. Time that goes back stays in it.
+    /// The partition to write to at a time, rolling over if necessary. An earlier time stays in the current partition.
     private func partition(at now: GroupTime) throws -> HistoryPartition {
         if let damage { throw damage }
         // After a rollover that failed half way.
@@ -233,7 +231,7 @@ package final class HistoryArchiver {
         return try self.begin(HistoryFolder.Partition(start: start, end: aligned + self.partitionLength))
     }
 
-    /// Closes the current partition, and goes on with a new one.
+    /// Closes the current partition, and starts a new one.
     private func begin(_ next: HistoryFolder.Partition) throws -> HistoryPartition {
         try HistoryPartition.create(
             next,
@@ -251,8 +249,8 @@ package final class HistoryArchiver {
         return partition
     }
 
-    /// Finds out, once after a start, which ended instances of the state are in the history already.
-    /// - Returns: whether that is known; it is not as long as the state is older than the history.
+    /// Determines, once after a start, which ended instances of the state are already in the history.
+    /// - Returns: false while the state is still older than the history.
     private func recover(_ partition: HistoryPartition) throws -> Bool {
         if self.isRecovered { return true }
         guard try partition.liveIndex() >= self.requiredStateIndex else { return false }

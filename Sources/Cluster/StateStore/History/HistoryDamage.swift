@@ -1,10 +1,9 @@
 package import Identifiers
 import StateMachine
 
-/// A part of the history that is not what it was: ended instances or entries of the event stream are missing, or would
-/// be if it were read.
+/// A damaged or missing part of the history, which loses ended instances or entries of the event stream.
 package struct HistoryDamage: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The partition it is about.
+    /// The start of the affected partition.
     package let partition: GroupTime
     package let reason: String
 

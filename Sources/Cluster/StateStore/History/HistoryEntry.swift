@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// One entry of a group's event stream: what a log entry made of it. Its index is its position, for ever.
+/// One entry of a group's event stream, copied from a log entry. Its index is its permanent position.
 package struct HistoryEntry: Hashable, Sendable {
     package var index: LogIndex
     package var term: Term

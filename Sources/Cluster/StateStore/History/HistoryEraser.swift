@@ -3,40 +3,38 @@ import Identifiers
 import Records
 import SQLite
 
-/// Takes deleted instances out of the history of one member. Used by one thread, that of the archiver.
+/// Removes deleted instances from one member's history. Used by the archiver's thread.
 ///
-/// The state says which instances were deleted (`DeletedInstanceRecord`). One that the state still has is waited for:
-/// it would be copied later. What a crash or a snapshot brings back goes again, since every start looks at all
-/// deletions.
+/// The state lists the deleted instances (`DeletedInstanceRecord`). One that is still in the state is waited for, since
+/// it would be archived later. Every start repeats all deletions, which covers rows restored by a crash or a snapshot.
 ///
-/// Files of partitions that are no longer written to may be shared with a snapshot that is on offer, by a hard link. So
-/// rows go in the write-ahead file first, where whoever reads the partition sees that they are gone, and whoever makes
-/// a snapshot copies the partition instead of linking it. The file itself follows when nobody else has it any more.
+/// A closed partition may be hard-linked to a snapshot on offer. So rows are first deleted in the write-ahead file:
+/// readers see the deletion, and new snapshots copy the partition instead of linking it. The main file is checkpointed
+/// once it has no other links.
 package final class HistoryEraser {
-    /// Deletions that are looked for in one partition after the other. After a start most of them were carried out
-    /// long ago.
+    /// The deletions that are looked up in all partitions in one pass. After a start, most of them are already done.
     private static let pageLimit = 20_000
-    /// Deletions that are carried out in one transaction.
+    /// The deletions in one transaction.
     private static let transactionLimit = 500
-    /// What it takes to remove an instance, in instances that are looked for in a partition.
+    /// The cost of removing an instance, in lookups.
     private static let removalWork = 200
-    /// Whoever saw a write-ahead file without content, and links the file because of that, has done so by then.
+    /// A snapshot that saw an empty write-ahead file has created its link within this time.
     private static let linkingTime = Duration.seconds(10)
 
     private struct Changed {
         var database: Database
-        /// When something came into its write-ahead file first.
+        /// When its write-ahead file was first written.
         var time: ContinuousClock.Instant
     }
 
-    /// Deletions that are being carried out.
+    /// The deletions in progress.
     private struct Page {
         var roots: [Int64]
         /// Key of the last deletion.
         var end: Int64
-        /// Those that were not gone through yet; the last one is next.
+        /// The partitions still to visit; the last one is next.
         var partitions: [HistoryFolder.Partition]
-        /// So many roots are gone from the next partition.
+        /// The number of roots already removed from the next partition.
         var position = 0
     }
 
@@ -44,21 +42,21 @@ package final class HistoryEraser {
     private var live: StateFile
     private var folder: HistoryFolder
     private var reader: LiveReader?
-    /// The last deletion that was carried out.
+    /// The last completed deletion.
     private var last: Int64 = 0
-    /// What comes after it, if a call has begun with that.
+    /// The page after it, if one has been started.
     private var page: Page?
-    /// Partitions whose write-ahead file is not in the file yet.
+    /// Partitions whose write-ahead file is not checkpointed yet.
     private var changed: [GroupTime: Changed] = [:]
 
-    /// - Parameter workLimit: what one call does, in instances that are looked for in a partition.
+    /// - Parameter workLimit: the work of one call, in lookups.
     package init(live: StateFile, folder: HistoryFolder, workLimit: Int = 200_000) {
         self.workLimit = workLimit
         self.live = live
         self.folder = folder
     }
 
-    /// Goes on with another state and the history that belongs to it.
+    /// Switches to another state and its history.
     package func switchTo(live: StateFile, folder: HistoryFolder) {
         self.live = live
         self.folder = folder
@@ -71,14 +69,14 @@ package final class HistoryEraser {
     /// Whether `erase` has something to do even if the state stays as it is.
     package var hasWorkLeft: Bool { page != nil || !changed.isEmpty }
 
-    /// Gives up the connection to the state; the next call opens another.
+    /// Closes the connection to the state. It is reopened on demand.
     package func closeFiles() { reader = nil }
 
-    /// Carries out the next deletions, durably.
+    /// Performs the next deletions, durably.
     ///
-    /// - Returns: how many are done with.
-    /// - Throws: `SQLiteError`, `StateStoreError`; the call may be repeated. Damage of a partition is thrown when the
-    ///   others are through, and once: the partition is passed over.
+    /// - Returns: how many were completed.
+    /// - Throws: `SQLiteError`, `StateStoreError`; the call may be repeated. A damaged partition is skipped, and its
+    ///   error is thrown once, after the others are done.
     @discardableResult
     package func erase(now: ContinuousClock.Instant = .now) throws -> Int {
         var damage: SQLiteError?
@@ -108,7 +106,7 @@ package final class HistoryEraser {
         return Page(roots: deletions.map(\.instance), end: end.key, partitions: folder.partitions)
     }
 
-    /// Goes on with a page until it is done with, or there was enough to do for one call.
+    /// Continues a page until it is finished, or the work limit is reached.
     private func carryOut(
         _ page: inout Page,
         _ now: ContinuousClock.Instant,
@@ -152,7 +150,7 @@ package final class HistoryEraser {
         let known = changed[partition.start]
         let database = try known?.database ?? Database(path: folder.path(of: partition.start), options: options)
         changed[partition.start] = Changed(database: database, time: known?.time ?? now)
-        // What was in the rows is overwritten, too.
+        // Also overwrite the deleted content.
         try database.execute("PRAGMA secure_delete=ON")
         try database.begin()
         do {
@@ -172,7 +170,7 @@ package final class HistoryEraser {
         }
     }
 
-    /// Brings the partitions' own files up to date where nobody else has them.
+    /// Checkpoints the changed partitions that have no other hard link.
     private func settle(_ now: ContinuousClock.Instant, _ damage: inout SQLiteError?) throws {
         for (start, change) in changed where now - change.time >= Self.linkingTime {
             guard folder.contains(start: start) else {
@@ -189,7 +187,7 @@ package final class HistoryEraser {
         }
     }
 
-    /// How many names a file has; 1 where the file system does not say.
+    /// A file's number of hard links; 1 if that is unknown.
     private static func linkCount(of path: String) -> Int {
         var facts = stat()
         return stat(path, &facts) == 0 ? Int(facts.st_nlink) : 1
@@ -211,7 +209,7 @@ private struct PartitionReader {
     init(_ path: String, _ schema: Schema, vfs: String?) throws {
         rows = try HistorySchema.openReader(path, vfs: vfs).prepare(instancesBelowRoot)
         let database = try HistorySchema.openReader(path, vfs: vfs)
-        // Whoever called others, or was called, is in the tables (`SQLiteState.takeEnded`).
+        // Callers and called instances are never packed (`SQLiteState.takeEnded`).
         let select = "SELECT processInstanceKey FROM process_instance WHERE processInstanceKey = ?"
         packs = try PackStorage.laid(over: database, schema).map { ($0, try database.prepare(select)) }
     }
@@ -231,7 +229,7 @@ private struct PartitionReader {
     }
 }
 
-/// What the saved state says of deleted instances.
+/// Reads the deleted instances from the saved state.
 private struct LiveReader {
     private let deletions: Statement
     private let presence: Statement

@@ -2,16 +2,16 @@ package import Identifiers
 import SQLite
 import Synchronization
 
-/// The partitions of a group's history: one file each, named by the first millisecond of what it covers.
+/// The partitions of a group's history: one file each, named by the first millisecond that it covers.
 ///
-/// One object per group, shared by the archiver, which adds and removes partitions, and the readers, who ask which
-/// there are: a listing of the folder for each query would cost more than many a query.
+/// One object per group, shared by the archiver, which adds and removes partitions, and the readers, for which listing
+/// the folder would cost more than many queries.
 ///
-/// What must be there is known: the newest partition lists all of them, and the state that rests on the history knows
-/// how far that was (`SQLiteState.historyStep`). What is missing, or damaged before it was opened, is kept here as
-/// `damages`; nobody reads such a partition, and it is left as it is found.
+/// Losses are detected: the newest partition lists all partitions, and the state records the history's step
+/// (`SQLiteState.historyStep`). Partitions that are missing or damaged at opening are kept in `damages`. They are
+/// neither read nor changed.
 package final class HistoryFolder: Sendable {
-    /// A span of time: `end` does not belong to it.
+    /// A span of time, excluding `end`.
     package struct Partition: Hashable, Sendable {
         package let start: GroupTime
         package let end: GroupTime
@@ -28,11 +28,11 @@ package final class HistoryFolder: Sendable {
     private let folder: String
     private let state = Mutex(State())
 
-    /// Makes the group's folder if there is none, and removes what a crash left behind half made or half removed.
+    /// Creates the group's folder if needed, and deletes files that a crash left half created or half removed.
     /// - Parameters:
     ///   - path: the history folder of the data folder; each group has a folder in it, with one for each generation.
     ///   - generation: of the state that the history belongs to; a snapshot brings both.
-    ///   - step: what the state rests on; a history that is not as far has lost something.
+    ///   - step: the step that the state has recorded. A history with a lower one has lost data.
     ///   - vfs: name of a registered SQLite file system, nil for the operating system's.
     /// - Throws: `StateStoreError` for files of another version, group or program, `SQLiteError`, `FolderError`.
     package init(
@@ -70,7 +70,7 @@ package final class HistoryFolder: Sendable {
 
     static func path(in path: String, group: GroupID, generation: UInt64) -> String { "\(path)/\(group)/\(generation)" }
 
-    /// By start.
+    /// Sorted by start.
     package var partitions: [Partition] { self.state.withLock { $0.partitions } }
 
     /// What is wrong with the history, by partition.
@@ -104,7 +104,7 @@ package final class HistoryFolder: Sendable {
         }
     }
 
-    /// Removes the files of a partition, the database first: without it the others mean nothing.
+    /// Deletes a partition's files, the database first, since the others are meaningless without it.
     func removeFiles(of start: GroupTime) throws {
         let path = self.path(of: start)
         for suffix in ["", "-wal", "-shm"] { try Folder.remove(path + suffix) }

@@ -2,8 +2,7 @@ import Records
 import SQLite
 import StateMachine
 
-/// Inserts rows into the tables of a partition of the history, inside transactions of the caller's. What is there
-/// already stays.
+/// Inserts rows into the tables of a history partition, within the caller's transactions. Existing rows are kept.
 final class HistoryInserter {
     private let database: Database
     /// By the numbers of their tables, with the number of columns that they write.

@@ -16,7 +16,7 @@ final class HistoryPartition {
     private let countStep: Statement
     private let inserter: HistoryInserter
     private let packer: PackWriter
-    /// So many instances that come together are packed.
+    /// The smallest batch of instances that is packed.
     private let packedFrom: Int
     private let schema: Schema
     /// For one `schema_version` of the live state.
@@ -24,7 +24,7 @@ final class HistoryPartition {
     /// The partition has everything of this feature level; nil before that was checked.
     private var knownLevel: FeatureLevel?
 
-    /// Makes a new partition: complete after this, or not there after a crash.
+    /// Creates a partition atomically.
     static func create(
         _ partition: HistoryFolder.Partition,
         in folder: HistoryFolder,
@@ -32,7 +32,7 @@ final class HistoryPartition {
         stateIndex: Int64,
         step: Int64
     ) throws {
-        // What an earlier partition of that name may have left would be taken for a part of this one.
+        // Leftovers of an earlier partition with this name would be mistaken for part of this one.
         try folder.removeFiles(of: partition.start)
         let database = try Database(
             path: folder.path(of: partition.start),
@@ -154,7 +154,7 @@ final class HistoryPartition {
     ///
     /// - Parameters:
     ///   - limit: number of instances.
-    ///   - others: instances that are not asked for.
+    ///   - others: instances to skip.
     ///   - isNew: whether an instance is not in the history yet.
     /// - Returns: the first ones by key; they are in the history now.
     func copy(limit: Int, besides others: Set<Int64>, isNew: (Int64) -> Bool) throws -> [Int64] {
@@ -163,8 +163,8 @@ final class HistoryPartition {
         }
         var keys = try first()
         guard !keys.isEmpty else { return [] }
-        // Once more, in the transaction that copies them. It makes a step of its own, also where all are copied
-        // already: what is handed out is known by it.
+        // Select them again inside the copying transaction. It counts as a step even if all are already copied, because
+        // archived instances are tracked by step.
         try self.transaction {
             keys = try first()
             try self.copyRows(of: keys.filter(isNew))
@@ -174,7 +174,7 @@ final class HistoryPartition {
 
     /// Adds instances that come from memory, in one durable transaction.
     ///
-    /// - Parameter stateIndex: how far the state was that they come from.
+    /// - Parameter stateIndex: the applied index of the state that they come from.
     func insert(_ ended: [EndedInstances], stateIndex: LogIndex) throws {
         try self.transaction {
             let level = ended.map(\.featureLevel).max() ?? .first
@@ -191,7 +191,7 @@ final class HistoryPartition {
         }
     }
 
-    /// What comes from memory is ahead of what comes from the saved state.
+    /// Keeps the maximum, because instances from memory are ahead of those from the saved state.
     private func noteState(_ index: Int64) throws {
         let known = try self.value(.stateIndex)
         if index > known { try HistorySchema.set(.stateIndex, index, in: self.database) }
@@ -230,7 +230,7 @@ final class HistoryPartition {
         }
     }
 
-    /// Takes partitions off the list of those that must be there, durably.
+    /// Removes partitions from the list of required ones, durably.
     func forget(_ partitions: [HistoryFolder.Partition]) throws {
         try self.transaction {
             for partition in partitions {
@@ -248,20 +248,21 @@ final class HistoryPartition {
             try self.countStep.run()
             try self.database.commit()
         } catch {
-            // The error that matters is the first one; a transaction that cannot be undone ends with the connection.
+            // The first error is the one that matters. If the rollback fails, closing the connection ends the
+            // transaction.
             try? self.database.rollback()
             self.knownLevel = nil
             throw error
         }
     }
 
-    /// Moves what is in the write-ahead log of a partition that is no longer written to into its file.
+    /// Checkpoints a closed partition.
     static func seal(_ path: String, vfs: String?) throws {
         let database = try Database(
             path: path,
             options: DatabaseOptions(access: .readWrite, busyTimeout: .milliseconds(100), vfs: vfs)
         )
-        // If a reader is in the way nothing is lost: the log stays and is read with the file.
+        // If a reader blocks it, nothing is lost: the write-ahead log stays and is read with the file.
         try database.checkpoint(.truncate)
     }
 }

@@ -2,8 +2,8 @@ import InstanceRecords
 import Records
 import SQLite
 
-/// The tables of a partition of the history: those of the state that views are made of, exactly as they are there,
-/// packs of such rows (`PackStorage`), the event stream, and what the partition knows about itself.
+/// The tables of a history partition: the state's searchable tables, unchanged; packs of their rows (`PackStorage`);
+/// the event stream; and the partition's metadata.
 enum HistorySchema {
     /// The file format's mark (`PRAGMA application_id`): "ThHi". The level (`PRAGMA user_version`) is the state's.
     static let applicationID: Int64 = 0x5468_4869
@@ -37,7 +37,7 @@ enum HistorySchema {
         """,
     ]
 
-    /// What a partition knows about itself.
+    /// A partition's metadata.
     enum Property: String {
         case group
         /// First millisecond of the partition.
@@ -48,8 +48,8 @@ enum HistorySchema {
         case appliedIndex
         /// Applied index of the live state when instances were last copied, to this partition or before.
         case stateIndex
-        /// Counts the history's transactions, in this partition or before. What rests on the history notes it
-        /// (`SQLiteState.historyStep`), so that a history that has lost its newest part is noticed.
+        /// Counts the history's transactions, in this partition or before. The state records it
+        /// (`SQLiteState.historyStep`), so that a history that has lost its newest part is detected.
         case step
     }
 

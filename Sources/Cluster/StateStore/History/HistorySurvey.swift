@@ -1,7 +1,7 @@
 import Identifiers
 import SQLite
 
-/// What is found in the folder of a history when it is opened, and what ought to be there.
+/// Compares the files in a history's folder with those that should be there, when it is opened.
 struct HistorySurvey {
     private struct Newest {
         var start: GroupTime
@@ -13,7 +13,7 @@ struct HistorySurvey {
     let group: GroupID
     let schema: Schema
     let vfs: String?
-    /// Those that are there, sound or not.
+    /// The files that exist, damaged or not.
     private(set) var files: Set<GroupTime> = []
     /// Files that were never finished, or are being removed.
     private(set) var leftovers: [GroupTime] = []
@@ -28,15 +28,15 @@ struct HistorySurvey {
         self.vfs = vfs
     }
 
-    /// By start; damaged and missing ones too, so that whoever asks for what they hold is told.
+    /// Sorted by start. Includes damaged and missing partitions, so that queries that need them fail.
     var partitions: [HistoryFolder.Partition] { self.found.values.sorted { $0.start < $1.start } }
 
-    /// Looks at one file; from the oldest to the newest.
+    /// Inspects one file. Call it from the oldest to the newest.
     /// - Throws: `StateStoreError` for a file of another version, group or program, `SQLiteError` if it cannot be read.
     mutating func look(at path: String, start: GroupTime) throws {
         self.files.insert(start)
         self.newest = nil
-        // Until somebody knows better.
+        // A placeholder until the real end is known.
         self.found[start] = HistoryFolder.Partition(start: start, end: .max)
         do {
             if let reason = try self.writeAheadDamage(path) { return self.note(start, reason) }
@@ -48,8 +48,8 @@ struct HistorySurvey {
         }
     }
 
-    /// SQLite would take the first wrong frame for the end of what a crash has left, and forget the rest. So that is
-    /// looked at before.
+    /// Checks the write-ahead file first, because SQLite would treat the first bad frame as a torn write and drop the
+    /// rest.
     private func writeAheadDamage(_ path: String) throws -> String? {
         guard let file = try StoredFile(writeAheadFile: path + "-wal", vfs: self.vfs) else { return nil }
         return switch try WriteAheadInspection.inspect(file) {
@@ -62,12 +62,12 @@ struct HistorySurvey {
     private mutating func read(_ path: String, _ start: GroupTime) throws {
         let found = try WriteAheadSettling.committedFrames(ofDatabase: path, vfs: self.vfs)
         if found > 0, try Folder.size(of: path) == 0 {
-            // SQLite would delete the write-ahead file, without which the file cannot be put back.
+            // SQLite would delete the write-ahead file, without which the database cannot be recovered.
             return self.note(start, "'\(path)' is empty, but its write-ahead file is not")
         }
-        // Not for reading only: a crash may have left something to recover.
+        // Read-write, because a crash may have left something to recover.
         let database = try Database(path: path, options: DatabaseOptions(access: .readWrite, vfs: self.vfs))
-        // The log and the state drop what the history has, so that must be durable, whoever wrote it.
+        // The log and the state drop what the history has, so it must be durable, whichever process wrote it.
         try database.settle(.rewrites, found: found)
         if try database.int64("SELECT count(*) FROM sqlite_schema") == 0 {
             self.found[start] = nil
@@ -93,8 +93,8 @@ struct HistorySurvey {
         self.newest = Newest(start: start, known: known, step: try HistorySchema.value(.step, in: database))
     }
 
-    /// Compares what is there with what must be, once all files were looked at.
-    /// - Parameter step: what the state rests on.
+    /// Compares the files found with the required ones, once all are inspected.
+    /// - Parameter step: the step that the state has recorded.
     mutating func settle(step: Int64) {
         guard let newest else {
             // The newest one is damaged, which is known, or there is none.
@@ -111,7 +111,7 @@ struct HistorySurvey {
             if self.damages[known.start] != nil { self.found[known.start] = known }
         }
         for start in self.files.sorted() where !newest.known.contains(where: { $0.start == start }) {
-            // Its removal was under way.
+            // Its removal was interrupted.
             self.found[start] = nil
             self.damages[start] = nil
             self.files.remove(start)

@@ -1,6 +1,6 @@
 import Identifiers
 
-/// Packs of rows that were read lately, of all partitions that one thread reads.
+/// An LRU cache of packs, for all partitions that one thread reads.
 final class PackCache {
     struct ID: Hashable {
         var partition: GroupTime

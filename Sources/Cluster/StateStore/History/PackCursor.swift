@@ -1,14 +1,14 @@
 import Records
 import SQLite
 
-/// One reading of the packed rows of a table.
+/// A cursor over the packed rows of a table.
 final class PackCursor: TableCursor {
-    /// Rows of a pack that are still to come.
+    /// The remaining rows of a pack.
     private struct Run {
         let rows: PackedRows
-        /// Of all rows of the pack.
+        /// The keys of all rows of the pack.
         let keys: [Int64]
-        /// The places of those to come, in their order.
+        /// The positions of the remaining rows, in order.
         let places: [Int32]
         var next: Int
         let end: Int
@@ -34,16 +34,16 @@ final class PackCursor: TableCursor {
 
     private var plan = PackTable.Plan()
     private var keys = Int64.min...Int64.max
-    /// Values that a pack must be able to have.
+    /// Values that a pack's summary must allow.
     private var sought: [(column: Int, value: PackedCell)] = []
 
-    /// Packs that rows are taken from, and the one whose row is next.
+    /// The open packs, and the one whose row is next.
     private var runs: [Run] = []
     private var current = 0
     /// Packs that come next, from the last to the first.
     private var heads: [PackStorage.Head] = []
     private var lastHead: PackStorage.Head?
-    /// The next one, of which nothing is needed yet.
+    /// The next pack, which is not needed yet.
     private var waitingHead: PackStorage.Head?
     private var hasMoreHeads = false
 
@@ -56,7 +56,7 @@ final class PackCursor: TableCursor {
         try runs[current].rows.give(column, of: runs[current].row, to: result)
     }
 
-    // MARK: Beginning
+    // MARK: Starting
 
     func begin(_ number: Int32, _ values: ConditionValues) throws {
         plan = table.plans[Int(number)]
@@ -69,7 +69,7 @@ final class PackCursor: TableCursor {
         waitingHead = nil
         hasMoreHeads = false
         for (place, part) in plan.parts.enumerated() {
-            // Nothing equals null, nor is it less or more.
+            // No comparison with null is true.
             if values.isNull(place) { return }
             switch part {
             case .key:
@@ -120,7 +120,7 @@ final class PackCursor: TableCursor {
         }
     }
 
-    // MARK: Going on
+    // MARK: Advancing
 
     func advance() throws {
         let next = runs[current].next + runs[current].step
@@ -134,7 +134,7 @@ final class PackCursor: TableCursor {
         if runs.count > 1 || runs.isEmpty || plan.isReversed != nil { try load() }
     }
 
-    /// Takes up the packs that may have the next row, and finds it.
+    /// Opens the packs that may have the next row, and finds it.
     private func load() throws {
         guard let isReversed = plan.isReversed else {
             while runs.isEmpty, let head = try nextHead() { try begin(head, isReversed: false) }
@@ -177,7 +177,7 @@ final class PackCursor: TableCursor {
                 heads.reverse()
             }
             guard let head = heads.popLast() else { return nil }
-            // What cannot be read says nothing.
+            // An unreadable summary excludes nothing.
             let mayHave = sought.allSatisfy {
                 (try? PackSummary.mayHave($0.value, in: $0.column, head.summary)) ?? true
             }

@@ -3,11 +3,10 @@ import Identifiers
 import Records
 import SQLite
 
-/// The packed rows of one partition of the history, as one connection sees them. Used by its thread.
+/// The packed rows of one history partition, as seen by one connection. Used by its thread.
 ///
-/// What an instance has is in one pack of each table, or in the ordinary tables. The rows of a pack belong to instances
-/// that ended about the same time, so their keys are near to each other; how far they are apart at most, in any pack of
-/// a table, says where to look for a key.
+/// An instance's rows are in one pack of each table, or in the ordinary tables. A pack's instances ended at about the
+/// same time, so their keys are close. The largest key span of any pack of a table bounds where to look for a key.
 final class PackStorage {
     static let tables = [
         """
@@ -26,7 +25,7 @@ final class PackStorage {
         "CREATE INDEX pack_first ON pack(tableNumber, firstKey)",
         "CREATE INDEX pack_last ON pack(tableNumber, lastKey)",
         "CREATE INDEX pack_instance ON pack(tableNumber, firstInstance)",
-        // Apart, so that looking through packs does not pass over what they have.
+        // A separate table, so that scanning packs does not read their content.
         """
         CREATE TABLE pack_content(
             packKey INTEGER PRIMARY KEY,
@@ -44,7 +43,7 @@ final class PackStorage {
         """,
     ]
 
-    /// A pack, but for its rows.
+    /// A pack without its rows.
     struct Head {
         var key: Int64
         var revision: Int64
@@ -54,9 +53,9 @@ final class PackStorage {
         var summary: [UInt8] = []
     }
 
-    /// What holds for all packs of a table.
+    /// Bounds over all packs of a table.
     struct Span {
-        /// How far apart keys are in one pack at most.
+        /// The largest distance between keys in one pack.
         var keys: Int64
         var instances: Int64
         /// A bit for each column that is not null everywhere.
@@ -83,18 +82,18 @@ final class PackStorage {
     private let decompressor = Decompressor()
     private var statements: [String: Statement] = [:]
     private var spans: [UInt64: Span] = [:]
-    /// The pack that a row was found in last, by table: the next one is often there, too.
+    /// The pack of the last hit, by table. The next row is often there too.
     private var last: [UInt64: (head: Head, rows: PackedRows)] = [:]
 
-    /// - Parameter partition: whose rows these are; in the cache others are beside them.
+    /// - Parameter partition: distinguishes these packs from those of other partitions in the cache.
     init(_ database: Database, partition: GroupTime, cache: PackCache) {
         self.database = database
         self.partition = partition
         self.cache = cache
     }
 
-    /// Lays the packed rows of a partition over the tables of a connection, for whoever reads it once.
-    /// - Returns: what has to live as long as statements run; nil if the partition has no packs.
+    /// Overlays a partition's packed rows on a connection's tables, for a single read.
+    /// - Returns: an object that must outlive the statements; nil if the partition has no packs.
     static func laid(over database: Database, _ schema: Schema) throws -> PackStorage? {
         guard try database.int64(probe) != nil else { return nil }
         let packs = PackStorage(database, partition: 0, cache: PackCache())
@@ -111,7 +110,7 @@ final class PackStorage {
         try database.execute("PRAGMA query_only=ON")
     }
 
-    /// Others may have written meanwhile.
+    /// Drops cached lookups, since other connections may have written meanwhile.
     func beginSnapshot() {
         spans = [:]
         last = [:]
@@ -254,14 +253,14 @@ final class PackStorage {
 }
 
 extension SQLiteError {
-    /// What a database has of packed rows is not what was written.
+    /// The error for a corrupt pack.
     static func damagedPack(_ description: String) -> SQLiteError {
         SQLiteError(extendedCode: corruptCode, message: description, operation: "reading packed rows")
     }
 }
 
 extension Int64 {
-    /// The greatest or least number where the sum is beyond it.
+    /// Saturating addition.
     fileprivate func adding(_ other: Int64) -> Int64 {
         let (sum, isOver) = addingReportingOverflow(other)
         return isOver ? (other < 0 ? .min : .max) : sum

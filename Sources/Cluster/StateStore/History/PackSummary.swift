@@ -1,10 +1,10 @@
 import Records
 import SQLite
 
-/// What a pack of rows has in its columns, as far as a search can tell from it that the pack has nothing for it.
+/// A summary of a pack's columns, from which a search can tell that the pack has no matching rows.
 ///
-/// For each column a byte says what follows: nothing but nulls, anything, the least and the greatest integer, or a
-/// Bloom filter of the texts (B. Bloom, 1970).
+/// For each column a byte says what follows: only nulls, anything, the least and the greatest integer, or a Bloom
+/// filter of the texts (B. Bloom, 1970).
 enum PackSummary {
     private enum Kind: UInt8 {
         case empty = 0
@@ -24,7 +24,7 @@ enum PackSummary {
             } else if !rows.layout.searchedColumns.contains(position) {
                 writer.write(Kind.any.rawValue)
             } else if rows.layout.columns[position].type == .integer {
-                // Where a value is null the one before is noted, or 0.
+                // A null is stored as the previous value, or 0.
                 let range = Self.range(values.numbers)
                 writer.write(Kind.integers.rawValue)
                 writer.write(range.lowerBound)

@@ -10,7 +10,7 @@ final class PackTable: VirtualTable {
             case key, instance
             case keyBelow(orEqual: Bool)
             case keyAbove(orEqual: Bool)
-            /// A column in which few rows have anything, and of which packs say what that may be.
+            /// A sparse column that the packs' summaries cover.
             case column(Int)
         }
 
@@ -20,7 +20,7 @@ final class PackTable: VirtualTable {
     }
 
     let layout: PackedLayout
-    /// Ends before the connection does, and this after that.
+    /// Unowned: the storage is freed before the connection, and this table after it.
     unowned let storage: PackStorage
     private(set) var plans: [Plan] = []
 

@@ -3,9 +3,9 @@ import Identifiers
 import Records
 import SQLite
 
-/// Writes packs of rows into a partition of the history, inside transactions of the caller's.
+/// Writes packs of rows into a history partition, within the caller's transactions.
 final class PackWriter {
-    /// Bytes of a pack before it is compressed. Whoever reads it trusts no greater number.
+    /// The maximum uncompressed size of a pack. Readers reject larger sizes.
     static let byteLimit = 1 << 30
     static let rowLimit: Int64 = 1 << 24
 
@@ -29,7 +29,6 @@ final class PackWriter {
         )
     }
 
-    /// Adds a pack.
     func insert(_ rows: PackedRowsWriter) throws {
         guard rows.rowCount > 0 else { return }
         let table = Int64(rows.layout.table.number)
@@ -50,7 +49,7 @@ final class PackWriter {
         try widenSpan.run()
     }
 
-    /// Takes the rows of some instances out of all packs.
+    /// Removes the rows of some instances from all packs.
     func remove(_ instances: Set<Int64>, _ schema: Schema) throws {
         let packs = PackStorage(database, partition: 0, cache: PackCache())
         for layout in schema.packedLayouts {
@@ -66,7 +65,7 @@ final class PackWriter {
         }
     }
 
-    /// Puts some of a pack's rows in the place of all. Its keys may be fewer now than its head says.
+    /// Replaces a pack's rows with a subset. Its key range may now be wider than necessary.
     private func replace(_ pack: PackStorage.Head, with rows: PackedRowsWriter) throws {
         let update = try database.prepare(
             "UPDATE main.pack SET revision = revision + 1, rowCount = ?, summary = ? WHERE packKey = ?"
@@ -84,7 +83,7 @@ final class PackWriter {
         try insertContent.run(3, borrowing: compressor.compress(bytes) ?? bytes)
     }
 
-    /// The bytes of a pack's content. What compression made no shorter is as it was.
+    /// Decompresses a pack's content. Content that compression did not shorten is stored uncompressed.
     static func open(_ content: [UInt8], _ count: Int, _ decompressor: Decompressor) -> [UInt8]? {
         content.count == count ? content : decompressor.decompress(content[...], count: count)
     }

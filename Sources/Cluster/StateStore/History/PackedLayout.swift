@@ -1,6 +1,6 @@
 import Records
 
-/// What packed rows of a table have to know of it.
+/// The facts about a table that its packs need.
 struct PackedLayout: Sendable {
     let table: Table
     let columns: [Column]
@@ -8,7 +8,7 @@ struct PackedLayout: Sendable {
     let keyColumn: Int
     /// Position of the key of the process instance that a row belongs to.
     let instanceColumn: Int
-    /// Columns by which searches find few rows: most have nothing there. Each pack says what it may have in them.
+    /// Sparse columns by which searches find few rows. Each pack has a summary of them.
     let searchedColumns: Set<Int>
 
     init(_ table: Table, _ columns: [Column]) {

@@ -1,7 +1,7 @@
 import Records
 import SQLite
 
-/// The rows of a pack as they are read: columns are taken apart when somebody asks for them. Used by one thread.
+/// The rows of a pack, with columns decoded on demand. Used by one thread.
 final class PackedRows {
     private enum Column {
         case null
@@ -21,10 +21,10 @@ final class PackedRows {
     private var byKey: [Int32]?
     private var byInstance: [Int32]?
 
-    /// Of the memory that it takes, about.
+    /// Its approximate size in memory.
     var byteCount: Int { bytes.count + rowCount * 8 * 6 }
 
-    /// - Throws: `SQLiteError` for other bytes than a writer's, as all that reads them.
+    /// - Throws: `SQLiteError` for corrupt bytes, as do all methods that read them.
     init(_ bytes: [UInt8], _ layout: PackedLayout, rowCount: Int) throws {
         self.layout = layout
         self.bytes = bytes
@@ -202,7 +202,7 @@ final class PackedRows {
 }
 
 extension Array {
-    /// The first place from which on all elements fulfil a condition, which none before do.
+    /// Binary search for the first element that meets a condition, which all later ones must meet too.
     func firstPlace(_ isFulfilled: (Element) -> Bool) -> Int {
         var (low, high) = (0, count)
         while low < high {

@@ -1,14 +1,14 @@
 import Records
 import SQLite
 
-/// Collects rows of one table, column by column, and writes them as a pack: a few bytes a row instead of a place in a
-/// tree of the database, and in others for its indexes.
+/// Collects the rows of one table by column, and writes them as a pack. A row then takes a few bytes, instead of
+/// entries in the B-trees of its table and indexes.
 ///
-/// A pack is the number of rows and, for each column, the number of its bytes and these:
+/// A pack is the number of rows and, for each column, its size in bytes followed by:
 /// - flags (`Flags`);
-/// - the places of nulls, as their number and the steps from one to the next;
-/// - of integers the steps from one to the next, of texts and blobs 0 for the same once more or the length plus one,
-///   and then all bytes one after the other. Of a column with one value there is but the first.
+/// - the positions of nulls, as a count and deltas;
+/// - for integers, deltas; for texts and blobs, 0 for a repeat or the length plus one, and then all their bytes. A
+///   constant column has only its first value.
 struct PackedRowsWriter: ColumnVisitor {
     struct Flags: OptionSet {
         let rawValue: UInt8
@@ -20,7 +20,7 @@ struct PackedRowsWriter: ColumnVisitor {
 
     /// The values of one column so far.
     struct Values {
-        /// Integers; of texts and blobs their lengths, or -1 for the one before once more.
+        /// The integers; for texts and blobs their lengths, or -1 for a repeat of the previous one.
         var numbers: [Int64] = []
         var bytes: [UInt8] = []
         /// Number of bytes of the last text or blob; -1 if there was none.
@@ -35,7 +35,7 @@ struct PackedRowsWriter: ColumnVisitor {
             numbers.append(Int64(next.count))
         }
 
-        /// A slice of the array itself would be counted as a reference to it, for every text.
+        /// Avoids an array slice, which would cost reference counting for every text.
         @inline(__always)
         private func ends(with end: UnsafeBufferPointer<UInt8>) -> Bool {
             bytes.withUnsafeBufferPointer { $0[($0.count - end.count)...].elementsEqual(end) }
@@ -69,7 +69,7 @@ struct PackedRowsWriter: ColumnVisitor {
         values.enumerated().reduce(0) { $0 | ($1.element.nulls.count < rowCount ? 1 << Int64($1.offset) : 0) }
     }
 
-    /// Of the memory that all of it takes, about.
+    /// Its approximate size in memory.
     var byteCount: Int { values.reduce(0) { $0 + $1.bytes.count + $1.numbers.count * 8 } }
 
     /// Adds rows of the same table.

@@ -1,7 +1,7 @@
 import CProcessor
 
 extension Array {
-    /// Has the processor fetch an element into its cache while other work goes on. Nothing is read or changed.
+    /// Prefetches an element into the processor's cache.
     @inline(__always)
     func prefetch(_ index: Int) {
         withUnsafeBufferPointer { elements in

@@ -1,9 +1,9 @@
 import Dispatch
 import Records
 
-/// Rows that nobody needs any more. To free many takes longer than others should wait, so another thread does it.
+/// Frees a large number of rows on another thread, because that takes too long for the group's.
 ///
-/// `@unchecked Sendable`: nobody else has them.
+/// `@unchecked Sendable`: nothing else refers to the rows.
 final class DiscardedRows<Element: Record>: @unchecked Sendable {
     private var rows: RowLayer<Element>?
 

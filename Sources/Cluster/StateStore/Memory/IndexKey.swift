@@ -1,5 +1,5 @@
-/// A row's place in an order: the values of some columns, written so that places compare word by word as SQLite
-/// compares the values. Most fit into the first words, which need no memory of their own.
+/// A row's sort key: the values of some columns, encoded so that keys compare word by word as SQLite compares the
+/// values. Most fit into the inline words, which need no allocation.
 struct IndexKey: Comparable {
     fileprivate var head: (UInt64, UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0, 0)
     fileprivate var tail: [UInt64] = []
@@ -22,30 +22,30 @@ struct IndexKey: Comparable {
     }
 }
 
-/// Writes the values of a place one after the other. No value is the beginning of another one, so that a place is above
-/// all others before the first value that differs.
+/// Encodes the values of a sort key in sequence. No encoded value is a prefix of another, so the first differing value
+/// decides the order.
 struct IndexKeyWriter {
     private(set) var key = IndexKey()
     private var byteCount = 0
 
-    /// Comes after whatever else there may be.
+    /// Sorts after everything else.
     private static let end: [UInt64] = [.max, .max]
 
-    /// - Parameter isDescending: turns the order around.
+    /// - Parameter isDescending: reverses the order.
     @inline(__always)
     mutating func write(_ value: Int64, isDescending: Bool) {
-        // The sign first: negative numbers come before the others.
+        // Flip the sign bit, so that negative numbers sort first.
         let bits = UInt64(bitPattern: value) ^ (1 << 63)
         append(isDescending ? ~bits : bits, 8)
     }
 
-    /// A column that may be null says so first: null comes before every value.
+    /// A nullable column starts with a flag, so that null sorts before every value.
     @inline(__always)
     mutating func write(isPresent: Bool, isDescending: Bool) {
         append(UInt64(isPresent != isDescending ? 1 : 0) << 56, 1)
     }
 
-    /// UTF-8, in which SQLite compares texts, and an end. A zero within is marked, so that it is not taken for that.
+    /// UTF-8, in which SQLite compares texts, and a terminator. An embedded zero is escaped.
     mutating func write(_ text: String, isDescending: Bool) {
         var text = text
         text.withUTF8 { bytes in
@@ -63,7 +63,7 @@ struct IndexKeyWriter {
         append(UInt64(isDescending ? ~byte : byte) << 56, 1)
     }
 
-    /// - Parameter bits: the bytes from the highest on; the others are zero.
+    /// - Parameter bits: the bytes, left-aligned; the rest is zero.
     @inline(__always)
     private mutating func append(_ bits: UInt64, _ count: Int) {
         let (word, offset) = (byteCount >> 3, UInt64(byteCount & 7) << 3)
@@ -87,7 +87,7 @@ struct IndexKeyWriter {
         }
     }
 
-    /// The last place that begins with what was written.
+    /// The greatest key with the written prefix.
     var last: IndexKey {
         var writer = self
         if byteCount & 7 != 0 {

@@ -1,8 +1,8 @@
 import Records
 
-/// The order in which an index, or the key of a table, has its rows, for rows in memory.
+/// The order of an index, or of a table's key, for rows in memory.
 struct IndexOrder {
-    /// What a scan leaves open of the parts of an index.
+    /// The parts of an index that a scan's prefix does not fix.
     enum OpenPart {
         case none
         case integer(Int)
@@ -25,15 +25,15 @@ struct IndexOrder {
         case both(Condition, Condition)
     }
 
-    /// The parts of the index, then what they lack of the key.
+    /// The parts of the index, then the remaining columns of the key.
     private let parts: [Part]
     private let declaredCount: Int
     private let condition: Condition?
     /// The columns whose values are needed, a bit for each.
     let columns: UInt64
-    /// Those of them whose values no two rows may have alike.
+    /// The columns of a unique index.
     let uniqueColumns: UInt64
-    /// The columns that come first in the order and hold integers that rise: one, or those of keys older than the row.
+    /// The leading columns that hold increasing integers: one, or those of keys older than the row.
     let rising: [Int]
 
     /// - Parameter index: nil for the key's order.
@@ -81,7 +81,7 @@ struct IndexOrder {
         }
     }
 
-    /// The place of a row with these values, by column; nil for a row that the index does not have.
+    /// The sort key of a row with these values, by column; nil if the index excludes the row.
     @inline(__always)
     func key(_ values: [IndexValue?]) -> IndexKey? {
         if let condition, !Self.holds(condition, values) { return nil }
@@ -90,8 +90,8 @@ struct IndexOrder {
         return writer.key
     }
 
-    /// What a scan that names the first parts leaves open. Nobody can say in one comparison what is behind a row where
-    /// that is more than a part of integers.
+    /// The parts left open by a scan that fixes the first `count`. Only a single integer part allows resuming after a
+    /// row with one comparison.
     func openPart(behind count: Int) -> OpenPart {
         guard count < declaredCount else { return .none }
         let part = parts[count]
@@ -134,7 +134,7 @@ struct IndexOrder {
         }
     }
 
-    /// The places of all rows with this number in the first column.
+    /// The sort keys of all rows with this number in the first column.
     @inline(__always)
     func range(of first: Int64) -> ClosedRange<IndexKey> {
         var writer = IndexKeyWriter()
@@ -142,7 +142,7 @@ struct IndexOrder {
         return writer.key...writer.last
     }
 
-    /// The places that a scan goes through; nil if there can be none.
+    /// The range of sort keys that a scan covers; nil if it is empty.
     ///
     /// - Parameter followsPrefix: for each column of the key, whether the scan leaves it open (`RecordSQL`).
     func range<Element: Record>(of scan: Scan<Element>, followsPrefix: [Bool]) -> ClosedRange<IndexKey>? {
@@ -154,7 +154,7 @@ struct IndexOrder {
             let part = parts[scan.prefix.count]
             precondition(!part.isDescending && scan.after == nil, "Expected a bound of a part that rises")
             Self.write(.integer(through), part, to: &upper)
-            // Null is at most nothing.
+            // Null is not below any bound.
             if part.isOptional { lower.write(isPresent: true, isDescending: false) }
             first = lower.key
         }
@@ -168,7 +168,7 @@ struct IndexOrder {
     }
 }
 
-/// Writes those columns of an id that are wanted.
+/// Encodes the selected columns of an id.
 private struct KeyWriter: ColumnWriter {
     var writer: IndexKeyWriter
     let isWanted: [Bool]
@@ -180,7 +180,7 @@ private struct KeyWriter: ColumnWriter {
     }
 
     mutating func write(_ id: some RecordID) {
-        // Nothing here fails.
+        // Cannot fail.
         do { try id.write(columns: &self) } catch { preconditionFailure("\(error)") }
     }
 

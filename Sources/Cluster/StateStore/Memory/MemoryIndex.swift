@@ -1,25 +1,25 @@
 import Records
 
-/// An index of a table, or the order of its key, as rows in memory need it; and what is known of SQLite's.
+/// An index or the key order for rows in memory, and what is known about SQLite's copy of it.
 struct MemoryIndex {
     /// Nil for the key's order.
     let index: Index?
     let order: IndexOrder
-    /// Of the columns that come first, as far as they rise.
+    /// One for each leading column with increasing values.
     var highest: [HighestValue] = []
 
     var isUnique: Bool { order.uniqueColumns != 0 }
 
-    /// A row has come to memory.
+    /// Records a row that was added to memory.
     @inline(__always)
     mutating func note(_ values: [IndexValue?]) {
         for place in highest.indices { highest[place].note(values) }
     }
 
-    /// SQLite is about to get what is in memory.
+    /// Called when the rows in memory are about to be saved.
     mutating func freeze() { for place in highest.indices { highest[place].freeze() } }
 
-    /// SQLite may have got anything.
+    /// Forgets the bounds, after SQLite's content may have changed arbitrarily.
     mutating func forget() { highest = [] }
 
     /// Whether SQLite can have a row with these values in the first columns.
@@ -34,9 +34,9 @@ struct MemoryIndex {
 /// The highest value of a column.
 struct HighestValue {
     let column: Int
-    /// No row in SQLite has more.
+    /// An upper bound for the rows in SQLite.
     var stored: Int64
-    /// No row that came to memory since the last save began has more.
+    /// An upper bound for the rows added to memory since the last save started.
     private var here = Int64.min
 
     init(column: Int, stored: Int64) {
@@ -60,7 +60,7 @@ struct ScanRequest<Element: Record>: Hashable {
     var shape: ScanShape
     var prefix: [IndexValue]
     var after: Element.ID?
-    /// Only rows that come behind this value in the part behind the prefix.
+    /// Only rows beyond this value in the part after the prefix.
     var beyond: Int64?
     var through: Int64?
     var limit: Int
@@ -73,7 +73,7 @@ struct ScanRequest<Element: Record>: Hashable {
         self.limit = scan.limit
     }
 
-    /// Where it begins, whatever its end.
+    /// The same request without its end and limit.
     var begin: Self {
         var begin = self
         begin.limit = 0
@@ -82,9 +82,9 @@ struct ScanRequest<Element: Record>: Hashable {
         return begin
     }
 
-    /// What it asks for behind one of its rows: first those with the same value in the open part.
+    /// The requests that continue after one of its rows: first for the rows with the same value in the open part.
     ///
-    /// - Parameter hasKeyLeft: whether rows with the same values in all parts come in the order of something else.
+    /// - Parameter hasKeyLeft: whether further columns order the rows that are equal in all parts.
     func rest(behind place: SkippedPlace<Element>, hasKeyLeft: Bool) -> [Self] {
         if let value = place.value, let through, value > through { return [] }
         var near = self
@@ -102,22 +102,22 @@ struct ScanRequest<Element: Record>: Hashable {
     }
 }
 
-/// The last of the rows at the beginning of a scan that are in memory, and that it passes over in SQLite.
+/// The last of a scan's leading rows that are in memory, and that it therefore skips in SQLite.
 struct SkippedPlace<Element: Record> {
     var id: Element.ID
-    /// What it has in the part that the scan leaves open, if there is one.
+    /// Its value in the part that the scan leaves open, if any.
     var value: Int64?
 }
 
-/// What SQLite answered to a scan.
+/// SQLite's cached result for a scan.
 struct KnownScan<Element: Record> {
     var rows: [Element] = []
     /// Whether there are no more.
     var isComplete = false
 
-    /// Whether these are the first rows still, and as many as are wanted.
+    /// Whether the cached rows are still the first ones, and there are enough.
     ///
-    /// - Parameter isHere: whether a row is in memory, and may no longer be as SQLite has it.
+    /// - Parameter isHere: whether a row is in memory, and may therefore differ from SQLite's.
     func isEnough(for limit: Int, besides isHere: (Element.ID) -> Bool) -> Bool {
         isComplete || rows.count >= limit && !rows.contains { isHere($0.id) }
     }

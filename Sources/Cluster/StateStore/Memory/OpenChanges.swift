@@ -1,20 +1,20 @@
-/// What the tables of one state share about changes that SQLite does not have yet.
+/// The bookkeeping of unsaved changes that all tables of a state share.
 final class OpenChanges {
-    /// Counts the points that can be gone back to: a row is noted once between two of them.
+    /// Counts the rollback points. A row gets one undo record between two of them.
     @exclusivity(unchecked) private(set) var point: UInt64 = 1
     /// The point of the savepoint.
     @exclusivity(unchecked) private(set) var savepoint: UInt64 = 0
-    /// Where each open batch began, the oldest first.
+    /// The point at which each open batch started, oldest first.
     @exclusivity(unchecked) private(set) var begins: [UInt64] = []
-    /// The tables that have noted rows, a bit for each.
+    /// The tables that have undo records, a bit for each.
     @exclusivity(unchecked) private var tables: [UInt64]
-    /// How much memory the rows take that SQLite does not have, or has otherwise; apart from those being saved.
+    /// The memory taken by unsaved rows, excluding those being saved.
     @exclusivity(unchecked) var bytes = 0
-    /// The same of those.
+    /// The memory taken by the rows being saved.
     @exclusivity(unchecked) private var frozenBytes = 0
-    /// Rows of SQLite's that scans had to pass over, since they are in memory.
+    /// The SQLite rows that scans had to skip because they are superseded in memory.
     @exclusivity(unchecked) var passedRows = 0
-    /// For both together.
+    /// The limit for `bytes` and `frozenBytes` together.
     private let limit: Int
 
     init(limit: Int, tableCount: Int) {
@@ -22,13 +22,13 @@ final class OpenChanges {
         self.tables = Array(repeating: 0, count: tableCount / 64 + 1)
     }
 
-    /// The table at this place has noted rows.
+    /// Records that the table at this position has undo records.
     @inline(__always)
     func note(table place: Int) { tables[place >> 6] |= 1 << UInt64(place & 63) }
 
-    /// Visits the places of the tables that have noted rows.
+    /// Visits the positions of the tables that have undo records.
     ///
-    /// - Parameter body: says whether the table still has some.
+    /// - Parameter body: returns whether the table still has some.
     @inline(__always)
     func visitTables(_ body: (Int) -> Bool) {
         for word in tables.indices {
@@ -41,7 +41,7 @@ final class OpenChanges {
         }
     }
 
-    /// - Throws: `StateStoreError` (`full`) if there is room for nothing more until something is saved.
+    /// - Throws: `StateStoreError` (`full`) if no more changes fit until a save.
     @inline(__always)
     func checkRoom() throws { if bytes + frozenBytes >= limit { throw full } }
 
@@ -53,7 +53,7 @@ final class OpenChanges {
         )
     }
 
-    /// What is changed from here on is noted anew.
+    /// Starts a new rollback point.
     func advance() { point += 1 }
 
     func beginBatch() {
@@ -63,17 +63,17 @@ final class OpenChanges {
 
     func closeBatches() { begins.removeAll(keepingCapacity: true) }
 
-    /// The oldest batch stays.
+    /// Commits the oldest batch.
     ///
-    /// - Returns: the point up to which nobody goes back any more.
+    /// - Returns: the point before which no rollback is possible any more.
     func keepOldest() -> UInt64 {
         if !begins.isEmpty { begins.removeFirst() }
         return begins.first ?? .max
     }
 
-    /// Goes back until only so many batches are open.
+    /// Rolls back until only `count` batches are open.
     ///
-    /// - Returns: the point that is gone back to; nil if no more are open.
+    /// - Returns: the point to roll back to; nil if there is nothing to roll back.
     func rollBack(to count: Int) -> UInt64? {
         guard count > 0 else {
             closeBatches()
@@ -90,13 +90,13 @@ final class OpenChanges {
         savepoint = point
     }
 
-    /// Everything is being saved.
+    /// Called when a save starts.
     func freeze() {
         frozenBytes = bytes
         bytes = 0
         passedRows = 0
     }
 
-    /// Nothing is being saved any more.
+    /// Called when a save ends.
     func settle() { frozenBytes = 0 }
 }

@@ -1,4 +1,4 @@
-/// Places of rows in an order, in pieces that are short enough to insert into.
+/// Row positions in key order, in chunks short enough for cheap insertion.
 struct OrderedPlaces {
     struct Entry {
         var key: IndexKey
@@ -10,7 +10,7 @@ struct OrderedPlaces {
 
     /// None of them is empty.
     private var pieces: [[Entry]] = []
-    /// The piece that was changed last, or any number: the next key is likely to belong there too.
+    /// The chunk that was changed last, where the next key probably belongs too. Only a hint, and may be out of range.
     private var likelyPiece = 0
 
     var isEmpty: Bool { pieces.isEmpty }
@@ -75,7 +75,7 @@ struct OrderedPlaces {
         return found
     }
 
-    /// Gives the places in a range, in their order, without a copy of their keys.
+    /// Visits the positions in a range, in order, without copying their keys.
     @inline(__always)
     func visitPlaces(in range: ClosedRange<IndexKey>, _ take: (Int) -> Void) {
         guard !pieces.isEmpty else { return }
@@ -90,7 +90,7 @@ struct OrderedPlaces {
         }
     }
 
-    /// The last piece that begins at the key or before; the first one if none does.
+    /// The last chunk that starts at or before the key; the first one if none does.
     private func piece(of key: IndexKey) -> Int {
         if likelyPiece < pieces.count, !(key < pieces[likelyPiece][0].key),
             likelyPiece + 1 == pieces.count || key < pieces[likelyPiece + 1][0].key
@@ -105,7 +105,7 @@ struct OrderedPlaces {
         return low
     }
 
-    /// The position of the first entry at the key or behind.
+    /// The position of the first entry at or after the key.
     private static func position(of key: IndexKey, in piece: [Entry]) -> Int {
         var (low, high) = (0, piece.count)
         while low < high {

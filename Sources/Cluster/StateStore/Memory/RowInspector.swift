@@ -1,13 +1,13 @@
 import Records
 import SQLite
 
-/// What a table in memory must know of a row: the values of some columns, and how much memory it takes.
+/// Extracts what a table in memory needs from a row: the values of some columns, and its size.
 struct RowInspector: FieldVisitor, ColumnWriter {
     typealias Failure = Never
 
-    /// By column; those that nobody wants are null.
+    /// By column; unwanted columns are null.
     private(set) var values: [IndexValue?]
-    /// Bytes that the row keeps outside of itself.
+    /// The row's heap allocations, in bytes.
     private(set) var heldBytes = 0
     private var wanted: UInt64 = 0
     private var column = 0
@@ -26,7 +26,7 @@ struct RowInspector: FieldVisitor, ColumnWriter {
     mutating func field<Value: FieldValue>(_ name: String, _ value: inout Value) {
         heldBytes &+= value.heldBytes
         if wanted >> UInt64(column) & 1 != 0 {
-            // Nothing here fails.
+            // Cannot fail.
             do { try value.write(column: &self) } catch { preconditionFailure("\(error)") }
         }
         column += 1
@@ -66,7 +66,7 @@ struct RecordHasher: ColumnVisitor {
         hasher = RowContentHasher(layout, key: layout.hasRowID ? id.number : 0)
     }
 
-    /// What the digest counts for the row that was visited.
+    /// The visited row's contribution to the digest.
     func finish() -> ContentHash { hasher.finish() }
 
     mutating func write(integer: Int64) { hasher.add(integer) }
@@ -84,7 +84,7 @@ extension RecordID {
     @inline(__always)
     var number: Int64 {
         var reader = NumberReader()
-        // Nothing here fails.
+        // Cannot fail.
         do { try self.write(columns: &reader) } catch { preconditionFailure("\(error)") }
         return reader.number
     }

@@ -1,22 +1,23 @@
 import Records
 import SQLite
 
-/// The rows of a table that differ from what is below, SQLite's or those that are being saved: new, changed or gone.
+/// The new, changed and deleted rows of a table, relative to the layer below: SQLite, or the rows being saved.
 struct RowLayer<Element: Record> {
-    /// A place for a row that may differ from the one below. The row itself lies apart: most looks are at this alone.
+    /// The metadata of a row that may differ from the one below. The row is stored separately, since most accesses need
+    /// only this.
     struct Slot {
         var id: Element.ID
-        /// Whether there is a row now: that in `rows`.
+        /// Whether `rows` has a row here; false for a deletion.
         fileprivate(set) var hasRow = false
-        /// What the digest counts of it beyond the one below.
+        /// Its contribution to the digest, relative to the row below.
         var counted = ContentHash()
-        /// Of the row, outside of it.
+        /// The row's heap allocations, in bytes.
         var heldBytes = 0
-        /// At which point the row was noted last, to be brought back.
+        /// The rollback point of the row's last undo record.
         var notedAt: UInt64 = 0
-        /// Which of `stored` is the row with this id below; -1 if there is none.
+        /// The position in `stored` of the row below; -1 if there is none.
         fileprivate var storedPlace: Int32 = -1
-        /// Whether `counted` is that of the row as it is now.
+        /// Whether `counted` is up to date.
         var isCounted = false
         var isUsed = true
 
@@ -24,24 +25,24 @@ struct RowLayer<Element: Record> {
         var isStored: Bool { storedPlace >= 0 }
     }
 
-    /// A row that differs, as it is below.
+    /// A changed row as it is in the layer below.
     struct StoredRow {
         var row: Element
-        /// What the digest counts for it, once that was asked for.
+        /// Its contribution to the digest, computed on demand.
         var sum: ContentHash?
     }
 
     var slots: [Slot] = []
-    /// By place, as they are now.
+    /// The current rows, by slot.
     private(set) var rows: [Element?] = []
-    /// Where the slot of a row is.
+    /// The slot of each row id.
     private(set) var places = RowPlaces<Element.ID>()
     private var freePlaces: [Int] = []
     /// In the order in which they were taken from below.
     private var stored: [StoredRow] = []
-    /// How many rows here are there below as well.
+    /// How many rows of this layer also exist below.
     private(set) var storedCount = 0
-    /// Places that were changed since the digest was asked for.
+    /// The slots changed since the digest was last computed.
     private var uncounted: [Int] = []
     private var difference = ContentHash()
     /// The order of the rows in each of the table's indexes.
@@ -58,7 +59,7 @@ struct RowLayer<Element: Record> {
         if let free = freePlaces.popLast() {
             place = free
             slots[place] = Slot(id: id)
-            // The next row comes soon, to a place that was given back long ago.
+            // Prefetch the next free slot, which will be used soon and is probably not cached.
             if let next = freePlaces.last { prefetch(next) }
         } else {
             place = slots.count
@@ -70,7 +71,7 @@ struct RowLayer<Element: Record> {
         return place
     }
 
-    /// A place is about to be used. Most rest in slow memory, and to wait for several at once costs as much as for one.
+    /// Prefetches a slot. Most are not cached, and several cache misses in parallel cost as much as one.
     @inline(__always)
     func prefetch(_ place: Int) {
         slots.prefetch(place)
@@ -78,20 +79,20 @@ struct RowLayer<Element: Record> {
         places.prefetch(place)
     }
 
-    /// The same for whoever goes through a list of places, and has come to a position in it.
+    /// Prefetches ahead of a position in a list of slots.
     @inline(__always)
     func prefetch(_ list: [Int], aheadOf position: Int) {
         if position + Self.placesAhead < list.count { prefetch(list[position + Self.placesAhead]) }
     }
 
-    /// The row at a place as it is below, if there is one.
+    /// A slot's row in the layer below, if any.
     @inline(__always)
     func storedRow(at place: Int) -> StoredRow? {
         let found = slots[place].storedPlace
         return found < 0 ? nil : stored[Int(found)]
     }
 
-    /// Notes what is below a place.
+    /// Records a slot's row in the layer below.
     mutating func setStored(_ row: StoredRow?, at place: Int) {
         storedCount += (row == nil ? 0 : 1) - (slots[place].isStored ? 1 : 0)
         guard let row else {
@@ -102,9 +103,9 @@ struct RowLayer<Element: Record> {
         stored.append(row)
     }
 
-    /// Gives back a place that has no row and hides none below.
+    /// Frees a slot that has no row and hides none below.
     ///
-    /// - Returns: whether it was such a place.
+    /// - Returns: whether it was freed.
     mutating func free(_ place: Int) -> Bool {
         guard slots[place].isUsed, !slots[place].hasRow, !slots[place].isStored else { return false }
         difference = difference - slots[place].counted
@@ -127,15 +128,15 @@ struct RowLayer<Element: Record> {
         slots[place].hasRow = false
     }
 
-    /// Changes a row where it is, or only looks at it: a record is many texts and lists, and each copy counts them all.
+    /// Accesses a row in place. A record has many texts and lists, and each copy would retain them all.
     @inline(__always)
     mutating func withRow(at place: Int, _ body: (inout Element?) -> Void) { body(&rows[place]) }
 
-    /// Gives all rows away.
+    /// Moves all rows out of this layer.
     mutating func take() -> RowLayer {
         var taken = RowLayer()
         taken.orders = Array(repeating: OrderedPlaces(), count: orders.count)
-        // As many are likely to come again. Memory that nobody has written to yet is not taken from others.
+        // About as many rows are likely to come again. Untouched pages cost no physical memory.
         if slots.count > Self.few {
             taken.slots.reserveCapacity(slots.count)
             taken.rows.reserveCapacity(slots.count)
@@ -154,8 +155,7 @@ struct RowLayer<Element: Record> {
         uncounted.append(place)
     }
 
-    /// What the digest counts of the rows here beyond what is below. Looks only at what has changed since it was last
-    /// asked for.
+    /// This layer's contribution to the digest. Hashes only the rows changed since the last call.
     mutating func count(_ layout: RowLayout) -> ContentHash {
         for position in uncounted.indices {
             prefetch(uncounted, aheadOf: position)
@@ -166,14 +166,14 @@ struct RowLayer<Element: Record> {
         return difference
     }
 
-    /// The same for rows that another thread looks at as well: nothing is noted.
+    /// The same without caching, for a layer that another thread also reads.
     func counted(_ layout: RowLayout) -> ContentHash {
         guard !uncounted.isEmpty else { return difference }
         var copy = self
         return copy.count(layout)
     }
 
-    /// What the digest counts for a row that nothing is below.
+    /// The digest contribution of a row that has none below.
     mutating func sum(_ place: Int, _ layout: RowLayout) -> ContentHash {
         if !slots[place].isCounted { count(place, layout) }
         return slots[place].counted

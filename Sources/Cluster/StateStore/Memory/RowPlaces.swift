@@ -1,25 +1,25 @@
 import Records
 
-/// Where the rows of a layer are, by their ids: a hash table with chains.
+/// Maps row ids to the slots of a layer: a chained hash table.
 ///
-/// A dictionary scatters ids that are used together, so that nearly every look waits for slow memory. Here ids that
-/// follow each other have their chains side by side.
+/// A dictionary scatters ids that are used together, so that nearly every lookup is a cache miss. Here the chains of
+/// consecutive ids are adjacent.
 struct RowPlaces<ID: RecordID> {
     private struct Link {
         var id: ID
-        /// The next place of the chain; -1 at its end.
+        /// The next slot of the chain; -1 at its end.
         var next: Int32
     }
 
-    /// The first place of each chain, that of its newest row; -1 for an empty one. Their number is a power of two.
+    /// The first slot of each chain, that of its newest row; -1 if it is empty. The count is a power of two.
     private var heads: [Int32] = []
-    /// By place.
+    /// By slot.
     private var links: [Link] = []
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
 
-    /// At least. To pass another row on the way is to wait for memory.
+    /// The minimum, since each collision is a cache miss.
     private static var chainsForRow: Int { 4 }
 
     subscript(id: ID) -> Int? {
@@ -33,8 +33,8 @@ struct RowPlaces<ID: RecordID> {
     }
 
     /// - Parameters:
-    ///   - id: one that is not here.
-    ///   - place: one that was given back, or the first that was never used.
+    ///   - id: an id that is not present.
+    ///   - place: a freed slot, or the first that was never used.
     mutating func insert(_ id: ID, at place: Int) {
         makeChains(for: count + 1)
         let chain = self.chain(of: id)
@@ -44,7 +44,7 @@ struct RowPlaces<ID: RecordID> {
         count += 1
     }
 
-    /// Gives back a place that is in use.
+    /// Frees a slot that is in use.
     mutating func remove(at place: Int) {
         let chain = self.chain(of: links[place].id)
         let next = links[place].next
@@ -63,11 +63,11 @@ struct RowPlaces<ID: RecordID> {
         makeChains(for: rows)
     }
 
-    /// A place is about to be used.
     @inline(__always)
     func prefetch(_ place: Int) { links.prefetch(place) }
 
-    /// Runs of 1,024 numbers stay together, and each begins anywhere: no step between ids fills a few chains alone.
+    /// Runs of 1,024 numbers stay adjacent, and each starts at a hashed offset, so no stride of ids fills only a few
+    /// chains.
     @inline(__always)
     private func chain(of id: ID) -> Int {
         let number = UInt64(truncatingIfNeeded: id.place)

@@ -13,7 +13,7 @@ struct SchemaChange {
     /// Such as "table note".
     let subject: String
     let sql: String
-    /// For an index of a table that is there already: it is the only change that reads rows.
+    /// Set for an index on an existing table, the only change that reads rows.
     var entries: Entries?
 
     /// What the entries of an index are made of.
@@ -54,7 +54,7 @@ struct SchemaChange {
         }
     }
 
-    /// Makes the changes inside a transaction of the caller's.
+    /// Applies the changes within the caller's transaction.
     static func apply(_ changes: [SchemaChange], to database: Database, progress: UpgradeProgress?) throws {
         guard let progress else {
             for change in changes { try database.execute(change.sql) }
@@ -79,7 +79,7 @@ struct SchemaChange {
     }
 }
 
-/// Where an upgrade that takes long says how far it is.
+/// Receives the progress of a long upgrade.
 package struct UpgradeProgress: Sendable {
     /// Before the first line, and between lines.
     let interval: Duration

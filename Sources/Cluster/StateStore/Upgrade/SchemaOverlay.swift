@@ -27,7 +27,7 @@ final class SchemaOverlay {
             if version != nil, views.isEmpty { return }
             let found = try database.int64("PRAGMA main.schema_version")
             if found == version { return }
-            // Views that are made inside it would be rolled back with it.
+            // Views created inside the transaction would be rolled back with it.
             try database.rollback()
             try makeViews()
             version = found

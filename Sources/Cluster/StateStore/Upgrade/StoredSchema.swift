@@ -7,7 +7,7 @@ struct StoredSchema {
     private(set) var columns: [String: [String]] = [:]
     private(set) var indexes: Set<String> = []
 
-    /// That of a new file.
+    /// The schema of a new file.
     init() {}
 
     /// - Parameter name: of an attached database.
