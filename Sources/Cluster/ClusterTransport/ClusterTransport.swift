@@ -4,11 +4,10 @@ package import Logging
 package import RaftCore
 import Synchronization
 
-/// How a node talks to the others of its cluster: over TLS 1.3 with certificates on both sides, on three streams per
-/// direction, with everything that waits bounded.
+/// The transport between the nodes of a cluster: mutual TLS 1.3, three streams in each direction, and bounded queues.
 ///
-/// One libuv loop does all of it; every call here may come from any thread. Messages of
-/// consensus may be lost, as the protocol allows; requests tell whether they may have been carried out.
+/// One libuv loop does all the work; every method may be called from any thread. Raft messages may be lost, as the
+/// protocol allows. A failed request says whether it may have been executed.
 package final class ClusterTransport: Sendable {
     /// The TCP port it listens on.
     package let port: UInt16
@@ -89,22 +88,21 @@ package final class ClusterTransport: Sendable {
         )
     }
 
-    /// Starts to accept and to dial; once.
+    /// Starts accepting and dialling. Call it once.
     package func start() { self.loop.start() }
 
-    /// Dials these peers from now on, and only these. Those that dial us are answered anyway, if their certificate is
-    /// the cluster's.
+    /// Sets the peers to dial. Incoming connections are accepted from any node with a certificate of the cluster.
     package func setPeers(_ peers: [NodeID: PeerAddress]) {
         self.loop.post { $0.setPeers(peers) }
     }
 
-    /// Has the memory of folders keep those of the peers that are connected, after new ones became worth it.
+    /// Records the data folders of the connected peers again, after the membership has changed.
     package func rememberDirectories() { self.loop.post { $0.rememberDirectories() } }
 
     // MARK: Consensus
 
-    /// Queues messages for their receivers. What does not fit in a receiver's queue, or has no connection, is dropped
-    /// and reported with `unreachable`: Raft repeats.
+    /// Queues messages for their receivers. A message without a connection or queue space is dropped and reported with
+    /// `unreachable`; Raft retries.
     package func send(_ messages: [RaftMessage]) {
         guard !messages.isEmpty else { return }
         let limits = self.configuration.limits
@@ -140,9 +138,9 @@ package final class ClusterTransport: Sendable {
 
     // MARK: Requests
 
-    /// Sends a request and waits for its answer. Cancelling the task tells the peer that nobody waits any more.
+    /// Sends a request and waits for its response. Cancelling the task notifies the peer.
     ///
-    /// - Throws: an error whose code says whether the peer may have carried it out.
+    /// - Throws: an error whose code says whether the peer may have executed it.
     package func request(
         _ payload: [UInt8],
         to node: NodeID,
@@ -159,11 +157,11 @@ package final class ClusterTransport: Sendable {
         return try result.get()
     }
 
-    /// The same for one who cannot wait.
+    /// The same with a callback.
     ///
     /// - Parameters:
-    ///   - ticket: never used before; stands for the request in `cancel`.
-    ///   - finish: called once, at once or on the transport's thread; must return at once.
+    ///   - ticket: a new ticket, which identifies the request in `cancel`.
+    ///   - finish: called once, immediately or on the transport's thread. Must not block.
     package func ask(
         _ payload: [UInt8],
         of node: NodeID,
@@ -194,7 +192,7 @@ package final class ClusterTransport: Sendable {
         if !isPosted { finish(.failure(TransportError(.notSent, "The transport has stopped"))) }
     }
 
-    /// Nobody waits for the answer any more: the peer is told.
+    /// Cancels a request, and notifies the peer.
     package func cancel(_ ticket: RequestTicket) {
         ticket.isCancelled.set()
         self.loop.post { $0.cancelRequest(ticket.id, because: "Nobody waits for the answer any more") }
@@ -202,10 +200,10 @@ package final class ClusterTransport: Sendable {
 
     // MARK: Bulk
 
-    /// Downloads a file of a snapshot, from an offset on, so that a download that broke off can be resumed. Pieces are
-    /// checked, and handed over in order, on a thread of their own; more come only as fast as they are taken.
+    /// Downloads a snapshot's file from an offset, so that an interrupted download can be resumed. Pieces are verified
+    /// and delivered in order on their own thread, with flow control.
     ///
-    /// - Parameter onPiece: may block; what it throws ends the download.
+    /// - Parameter onPiece: may block; an error ends the download.
     /// - Returns: the size of the whole file.
     /// - Throws: `transfer` when the peer has no such file, the connection broke or a checksum was wrong.
     package func fetch(
@@ -267,14 +265,14 @@ package final class ClusterTransport: Sendable {
         await withCheckedContinuation { continuation in self.status { continuation.resume(returning: $0) } }
     }
 
-    /// The same for a caller that is no task: `finish` is called once, and must return at once.
+    /// The same with a callback. `finish` is called once and must not block.
     package func status(finish: @escaping @Sendable ([TransportPeerStatus]) -> Void) {
         let isPosted = self.loop.post { core in finish(core.peers.values.map(\.status).sorted { $0.node < $1.node }) }
         if !isPosted { finish([]) }
     }
 
-    /// Says goodbye to the peers, so that they do not take it for a crash, and closes everything. Returns when it is
-    /// done, after about a second at most.
+    /// Says goodbye to the peers, so that they do not suspect a crash, and closes everything. Takes about a second at
+    /// most.
     package func stop() async {
         self.loop.start()
         await withCheckedContinuation { continuation in
@@ -295,7 +293,7 @@ private final class CancellationFlag: Sendable {
     func set() { self.flag.store(true, ordering: .releasing) }
 }
 
-/// Stands for a request that is sent to another node once.
+/// Identifies one request to another node.
 package final class RequestTicket: Sendable {
     private static let last = Atomic<UInt64>(0)
 

@@ -1,12 +1,11 @@
 package import Identifiers
 
-/// Remembers which data folder each member of the cluster has, beyond the end of the process: one that was formatted
-/// anew has forgotten what its node promised, and must not come back under its identifier. Used by the transport's
-/// thread.
+/// Durably records each member's data folder id. A reformatted folder has lost its node's votes and acknowledgements,
+/// and must not return under the same node id. Used by the transport's thread.
 package protocol DirectoryRegistry: Sendable {
-    /// The folder that is known of a node; nil for one that was not seen yet, or was forgotten.
+    /// A node's recorded folder; nil if it was not seen yet, or was removed.
     func directory(of node: NodeID) -> String?
-    /// A node with this folder is accepted. Returns once that is durable, or is not worth keeping; a sync of the disk
-    /// at most, and none for what is known.
+    /// Records the folder of an accepted node, if it is a member. Blocks for one sync at most, and for none if the
+    /// folder is already known.
     func remember(_ directory: String, of node: NodeID)
 }

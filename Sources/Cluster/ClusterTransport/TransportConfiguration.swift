@@ -4,7 +4,6 @@ package import Identifiers
 package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     /// A name or an IP address.
     package var host: String
-    /// A TCP port.
     package var port: UInt16
 
     package init(host: String, port: UInt16) {
@@ -12,7 +11,7 @@ package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
         self.port = port
     }
 
-    /// Reads `HOST:PORT`; an IPv6 address stands in brackets. Nil when it is something else.
+    /// Parses `HOST:PORT`, with an IPv6 address in brackets. Returns nil for anything else.
     package init?(_ text: String) {
         guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else {
             return nil
@@ -40,9 +39,9 @@ package struct TransportConfiguration: Sendable {
     package var clusterID: String
     /// Identifies the data folder. Two processes with one node identifier and different folders are told apart by it.
     package var directoryID: String
-    /// Drawn at random for each start of a process: tells apart two that run from a folder and its copy.
+    /// Random for each start of a process. Distinguishes two that run from a folder and its copy.
     package var processID: UInt64
-    /// What is known of the others' folders; nil keeps it until the process ends.
+    /// The durable record of the peers' folders; nil keeps it in memory only.
     package var directories: (any DirectoryRegistry)?
     /// How far the node runs ahead of the wall clock. Peers compare the time that it would lead with.
     package var clockAheadMilliseconds: Int64 = 0
@@ -52,7 +51,7 @@ package struct TransportConfiguration: Sendable {
     package var listenPort: UInt16
     /// The folder with `node.pem`, `node.key` and `ca.pem`.
     package var certificateFolder: String
-    /// What this release can do.
+    /// The feature level that this release supports.
     package var featureLevel: UInt32
     /// What others must support to take part, asked for each connection: the cluster's feature level, which may rise.
     package var neededFeatureLevel: @Sendable () -> UInt32
@@ -83,7 +82,7 @@ package struct TransportConfiguration: Sendable {
         self.limits = limits
     }
 
-    /// What the other nodes' hellos are measured against.
+    /// The identity that other nodes' hellos are checked against.
     var identity: Identity {
         Identity(
             node: self.node,
@@ -102,11 +101,11 @@ package struct TransportLimits: Sendable {
     package var frameBytes = 8 << 20
     /// The longest frame of the bulk stream, in bytes.
     package var bulkFrameBytes = 1 << 20
-    /// What waits to be sent to one peer on one stream at most, in bytes; more is dropped.
+    /// The most bytes queued for one peer on one stream; more are dropped.
     package var queuedBytes = 64 << 20
-    /// What waits to be sent to one peer on one stream at most, in frames.
+    /// The most frames queued for one peer on one stream.
     package var queuedFrames = 65_536
-    /// Requests of one peer that wait for their answer at most, and requests to one peer.
+    /// The most outstanding requests from one peer, and to one peer.
     package var outstandingRequests = 4_096
     /// Accepted connections whose peer is not yet known; the oldest is closed for a new one.
     package var unauthenticatedConnections = 64
@@ -114,26 +113,26 @@ package struct TransportLimits: Sendable {
     package var bulkTransfers = 8
     /// The size of the pieces files are sent in, in bytes.
     package var pieceBytes = 256 << 10
-    /// How many bytes of a file may be on their way at once.
+    /// How many bytes of a file may be in flight.
     package var bulkWindowBytes = 4 << 20
-    /// Until a TCP connection stands.
+    /// For establishing a TCP connection.
     package var connectMilliseconds: UInt64 = 2_000
     /// For the whole TLS handshake, however slowly bytes come.
     package var handshakeMilliseconds: UInt64 = 5_000
     /// From the end of the handshake to the hello.
     package var helloMilliseconds: UInt64 = 2_000
-    /// Between signs of life.
+    /// Between pings.
     package var pingMilliseconds: UInt64 = 500
-    /// A connection that was silent so long is closed.
+    /// A connection that is silent for this long is closed.
     package var idleMilliseconds: UInt64 = 5_000
-    /// How long a process that is connected may take to show that it lives when another one comes with its identity.
-    /// Less than `helloMilliseconds`, which is how long that other one waits.
+    /// How long a connected process may take to respond when another claims its identity. Less than
+    /// `helloMilliseconds`, which is how long the newcomer waits.
     package var probeMilliseconds: UInt64 = 1_000
     /// The first wait before a connection is tried again; it doubles up to the longest.
     package var firstBackoffMilliseconds: UInt64 = 10
     /// The longest wait before a connection is tried again.
     package var longestBackoffMilliseconds: UInt64 = 1_000
-    /// What is left to be sent when the transport stops may take so long.
+    /// How long a stopping transport may take to send its queued frames.
     package var goodbyeMilliseconds: UInt64 = 1_000
 
     package init() {}

@@ -5,15 +5,15 @@ import Logging
 import RaftCore
 import Synchronization
 
-/// All that a node's transport knows, used only in the loop's turn (and before it starts).
+/// The state of a node's transport. Used only on the loop's thread, and before the loop starts.
 final class TransportCore {
     let loop: EventLoop
     let configuration: TransportConfiguration
-    /// As it was at the start; what it asks of others is in `currentIdentity`.
+    /// As of the start. `currentIdentity` has the feature level that is now required of peers.
     let identity: Identity
     let handler: any TransportHandler
     let logger: Logger
-    /// Shared with the threads that send: what waits for whom.
+    /// The queue sizes of each peer, shared with the sending threads.
     let gauges: GaugeTable
     let wallClock: @Sendable () -> Int64
     var context: TLSContext
@@ -31,7 +31,7 @@ final class TransportCore {
     private var arrived: [RaftMessage] = []
     private var listener: UnsafeMutablePointer<uv_tcp_t>?
     private(set) var isStopping = false
-    /// Why this node must not be heard of again, as a peer said it; nil as long as it may.
+    /// The peer's reason for isolating this node; nil unless it is isolated.
     var exclusion: String?
     private var whenStopped: [@Sendable () -> Void] = []
     private let stopTimer: LoopTimer
@@ -42,7 +42,7 @@ final class TransportCore {
     var sendingCount = 0
 
     var limits: TransportLimits { self.configuration.limits }
-    /// For hellos, and what those of others are measured against.
+    /// The identity to send in hellos, and to check those of peers against.
     var currentIdentity: Identity { self.configuration.identity }
 
     init(
@@ -112,7 +112,7 @@ final class TransportCore {
         return withUnsafeMutablePointer(to: &actual) { pointer in
             let raw = UnsafeMutableRawPointer(pointer)
             uv_tcp_getsockname(listener, raw.assumingMemoryBound(to: sockaddr.self), &size)
-            // The port stands at the same place in both families.
+            // The port is at the same offset in both address families.
             return UInt16(bigEndian: raw.assumingMemoryBound(to: sockaddr_in.self).pointee.sin_port)
         }
     }
@@ -165,7 +165,7 @@ final class TransportCore {
     func checkDirectory(_ directory: String, of node: NodeID) throws(Refusal) {
         let peer = self.peer(node)
         if let known = self.configuration.directories?.directory(of: node) ?? peer.directoryID, known != directory {
-            // The refused one reads this too, and could pass for the other with the whole identifier.
+            // Shorten the id: the refused node reads this too, and could impersonate the other with the whole id.
             throw Refusal(
                 .duplicateNode,
                 "Expected node \(node) with the data folder \(Identity.shown(known, limit: 8))..., but got one with "
@@ -177,7 +177,7 @@ final class TransportCore {
         peer.directoryID = directory
     }
 
-    /// Keeps the folders of those who are connected: it may be worth while now.
+    /// Records the folders of the connected peers, some of which may have just become members.
     func rememberDirectories() {
         guard let directories = self.configuration.directories else { return }
         for peer in self.peers.values where !peer.isGone {
@@ -195,7 +195,7 @@ final class TransportCore {
         if connection.role == .accepted {
             let old = lane.incoming
             lane.incoming = connection
-            // The peer has started anew, or its old connection died without our noticing.
+            // The peer has restarted, or its old connection died unnoticed.
             old?.closeAfterFlush(.local)
             lane.retrySoon()
         } else {
@@ -210,7 +210,7 @@ final class TransportCore {
 
     func saidGoodbye(_ node: NodeID) { self.peer(node).hasSaidGoodbye = true }
 
-    /// The connection carries nothing new any more.
+    /// Cleans up after a connection that carries no new frames.
     func leftUse(_ connection: Connection, end: ConnectionEnd) {
         self.strangers.removeAll { $0 === connection }
         self.logEnd(connection, end)
@@ -236,7 +236,7 @@ final class TransportCore {
             peer.closedSentBytes &+= connection.sentBytes
             peer.closedReceivedBytes &+= connection.receivedBytes
             peer.update()
-            // What was on its way may be lost: Raft must not wait for its answer.
+            // Messages in flight may be lost, so Raft must not wait for their responses.
             if connection.stream == .consensus, !self.isStopping { self.handler.unreachable(node) }
         }
     }
@@ -341,7 +341,7 @@ final class TransportCore {
         }
     }
 
-    /// Hands over what came with one read.
+    /// Delivers the messages of one read.
     func deliver() {
         guard !self.arrived.isEmpty else { return }
         let messages = self.arrived
@@ -367,7 +367,7 @@ final class TransportCore {
         for node in unreachable.sorted() { self.handler.unreachable(node) }
     }
 
-    /// Has the connection send what waits at the end of the turn.
+    /// Schedules a flush of the connection at the end of this loop iteration.
     func touch(_ connection: Connection) {
         guard !connection.isTouched else { return }
         connection.isTouched = true

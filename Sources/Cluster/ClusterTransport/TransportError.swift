@@ -2,15 +2,15 @@
 package struct TransportError: Error, Hashable, Sendable, CustomStringConvertible {
     /// What the caller may conclude.
     package enum Code: Hashable, Sendable {
-        /// It surely never left this node.
+        /// It certainly never left this node.
         case notSent
-        /// The peer said that it did not look at it.
+        /// The peer refused it without executing it.
         case refused
-        /// It may have been received and carried out.
+        /// It may have been received and executed.
         case unknown
         /// The caller itself is wrong: certificates, address, a payload that is too large.
         case invalid
-        /// A piece of a file was not what the sender read, or the file is not to be had.
+        /// A piece of a file was corrupted, or the file is unavailable.
         case transfer
     }
 
@@ -22,7 +22,7 @@ package struct TransportError: Error, Hashable, Sendable, CustomStringConvertibl
         self.text = text
     }
 
-    /// Whether the request was surely not carried out, so that it may be sent again.
+    /// Whether the request was certainly not executed, so that it may be sent again.
     package var isSurelyNotExecuted: Bool {
         switch self.code {
         case .notSent, .refused, .invalid: true

@@ -2,8 +2,7 @@ package import Identifiers
 package import RaftCore
 import Synchronization
 
-/// What a node does with what the others send. All calls but `serve` come on the transport's own thread and must return
-/// at once.
+/// Receives what other nodes send. All calls but `serve` come on the transport's thread and must not block.
 package protocol TransportHandler: AnyObject, Sendable {
     /// Messages of one peer, in their order. Their `from` is the peer that the certificate names.
     func received(_ messages: [RaftMessage])
@@ -13,17 +12,17 @@ package protocol TransportHandler: AnyObject, Sendable {
     func peerRefused(_ peer: NodeID)
     /// Whether consensus messages reach the peer now.
     func peerChanged(_ peer: NodeID, isConnected: Bool)
-    /// Messages to the peer were dropped, for want of a connection or of space in its queue.
+    /// Messages to the peer were dropped, because it has no connection or its queue is full.
     func unreachable(_ peer: NodeID)
-    /// A peer refuses this node because another one has its identity: another process with a copy of its data folder
-    /// (`isFinal`: the transport is cut off then until the process is started again), or another data folder, as long
-    /// as that peer does not connect.
+    /// A peer refuses this node because another has its identity. If that is a process with a copy of its data folder,
+    /// `isFinal` is set and the transport is cut off until a restart. If it is another data folder, the refusal lasts
+    /// until that peer connects.
     func identityRefused(by peer: NodeID, reason: String, isFinal: Bool)
     /// Which file a peer may read. Called on a thread of its own, and may block.
     func serve(_ request: BulkRequest) -> BulkAnswer
 }
 
-/// A file of a snapshot that a peer asks for. The names are the peer's: they may hold anything.
+/// A peer's request for a snapshot's file. The names come from the peer and are not validated.
 package struct BulkRequest: Hashable, Sendable {
     package var peer: NodeID
     package var snapshot: String
@@ -48,7 +47,7 @@ package final class IncomingRequest: Sendable {
         var onCancel: (@Sendable () -> Void)?
     }
 
-    /// Who asks.
+    /// The sender.
     package let peer: NodeID
     package let payload: [UInt8]
     private let state = Mutex(State())
@@ -66,7 +65,7 @@ package final class IncomingRequest: Sendable {
     /// Sends the answer. Only the first call of `reply` and `refuse` counts.
     package func reply(_ payload: [UInt8]) { self.finish(payload) }
 
-    /// Tells the caller that the request was surely not carried out.
+    /// Tells the caller that the request was certainly not executed.
     package func refuse() { self.finish(nil) }
 
     /// Calls the closure, on the transport's thread, once the caller has gone away; at once if it has already.
@@ -100,7 +99,7 @@ package final class IncomingRequest: Sendable {
     }
 }
 
-/// The three streams between two nodes, so that consensus is never behind the pieces of a snapshot.
+/// The three streams between two nodes, so that consensus never waits behind the pieces of a snapshot.
 package enum StreamKind: UInt8, Hashable, Sendable, CaseIterable {
     case consensus = 0
     case requests = 1
@@ -118,7 +117,7 @@ package struct TransportPeerStatus: Hashable, Sendable {
     package var roundTripMicroseconds: Int64?
     /// How far the peer's wall clock is ahead of ours, in microseconds, as of the same round trip.
     package var clockOffsetMicroseconds: Int64?
-    /// Why the last connection was refused, by either side; nil once a connection stands.
+    /// Why the last connection was refused, by either side; nil once a connection is established.
     package var lastRefusal: String?
     /// Bytes of frames handed to the peer's connections.
     package var sentBytes: UInt64

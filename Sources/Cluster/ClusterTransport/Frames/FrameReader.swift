@@ -1,4 +1,4 @@
-/// A frame as it came: a header, which is one envelope, and what is attached to it.
+/// A received frame: a header, which is one envelope, and its attachments.
 struct IncomingFrame: Hashable, Sendable {
     var header: [UInt8] = []
     var attachments: [[UInt8]] = []
@@ -7,8 +7,8 @@ struct IncomingFrame: Hashable, Sendable {
     var byteCount: Int { self.attachments.reduce(OutgoingFrame.prefixBytes + self.header.count) { $0 + 4 + $1.count } }
 }
 
-/// Cuts a stream of bytes into frames. Long parts are read right into the array they end up in; nothing is reserved
-/// before its length was found to be allowed.
+/// Splits a byte stream into frames. Long parts are read directly into their final array, and nothing is allocated
+/// before its length has been checked.
 struct FrameReader {
     /// What is next in the stream.
     private enum Part {
@@ -21,16 +21,16 @@ struct FrameReader {
     private static let stagingBytes = 32 << 10
     private static let longestAttachmentList = 65_536
 
-    /// The longest frame allowed, without its two numbers.
+    /// The longest frame allowed, excluding its two length fields.
     var limit: Int
     private var staging: [UInt8]
     private var start = 0
     private var end = 0
     private var part = Part.prefix
-    /// What is left of the frame behind the current part.
+    /// The bytes of the frame after the current part.
     private var remaining = 0
     private var frame = IncomingFrame()
-    /// A part longer than what is staged, and how much of it is there.
+    /// A part longer than the staging buffer, and how much of it has arrived.
     private var long: [UInt8] = []
     private var filled = 0
     private var isReadingLong = false
@@ -138,7 +138,7 @@ struct FrameReader {
             self.start += count
             return bytes
         }
-        // A part that fits is waited for; one that does not is read where it stays.
+        // Wait for a part that fits the staging buffer; read a longer one directly into its own array.
         if count <= Self.stagingBytes { return nil }
         self.long = [UInt8](repeating: 0, count: count)
         self.long.replaceSubrange(0..<staged, with: self.staging[self.start..<self.end])

@@ -1,12 +1,12 @@
 import Synchronization
 
-/// Counts what waits to be sent to one peer on one stream, so that any thread can see whether more fits.
+/// Counts the frames queued for one peer on one stream, so that any thread can check whether more fit.
 final class QueueGauge: Sendable {
     private let bytes = Atomic<Int>(0)
     private let frames = Atomic<Int>(0)
     private let dropped = Atomic<Int>(0)
 
-    /// Counts a frame in if it fits.
+    /// Reserves space for a frame, if it fits.
     func reserve(_ byteCount: Int, limits: TransportLimits) -> Bool {
         let bytes = self.bytes.add(byteCount, ordering: .relaxed).newValue
         let frames = self.frames.add(1, ordering: .relaxed).newValue
@@ -61,7 +61,7 @@ struct Outbox {
         return true
     }
 
-    /// Drops all; returns the frames not sent whole.
+    /// Drops all frames, and returns those that were not completely sent.
     mutating func removeAll() -> ArraySlice<OutgoingFrame> {
         let rest = self.frames[self.head...]
         for frame in rest { frame.gauge?.release(frame.byteCount) }
@@ -73,10 +73,10 @@ struct Outbox {
         return rest
     }
 
-    /// Hands out waiting bytes until about `limit` are taken. Small pieces are gathered into whole records, long ones
-    /// are read where they lie.
+    /// Writes queued bytes until about `limit` are taken. Small pieces are gathered into whole records; long ones are
+    /// written without a copy.
     ///
-    /// - Parameter write: returns how many bytes it took; none when it failed.
+    /// - Parameter write: returns how many bytes it took; zero on failure.
     mutating func drain(
         limit: Int,
         gatheringIn space: UnsafeMutableRawBufferPointer,
@@ -150,7 +150,7 @@ struct Outbox {
             self.frames.removeFirst(self.head)
             self.head = 0
         } else {
-            // What was sent is let go at once, not when the queue is next empty.
+            // Free a sent frame at once, rather than when the queue is next empty.
             self.frames[self.head - 1] = .sent
         }
     }

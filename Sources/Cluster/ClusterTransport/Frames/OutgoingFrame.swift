@@ -1,19 +1,19 @@
 import SwiftProtobuf
 
-/// A frame ready to be sent: length of what follows the two numbers, length of the header (both four bytes, highest
-/// first), header, attachments with their lengths before them. Long attachments are sent from where they lie.
+/// A frame ready to be sent: the length of the rest and the length of the header (both four bytes, big-endian), the
+/// header, and length-prefixed attachments. Long attachments are not copied.
 struct OutgoingFrame: Sendable {
     static let prefixBytes = 8
     /// Shorter attachments are copied behind the header, so that most frames are one piece.
     private static let inlineBytes = 4_096
 
-    /// The first piece: the numbers, the header and short attachments.
+    /// The first piece: the lengths, the header and short attachments.
     private(set) var first: [UInt8]
     /// The pieces that follow.
     private(set) var rest: [[UInt8]] = []
     /// All pieces together.
     private(set) var byteCount: Int
-    /// Set for a request, so that its sender learns when it starts to leave.
+    /// Set for a request, so that its sender learns when transmission starts.
     var requestID: UInt64?
     /// Where the frame is counted while it waits.
     var gauge: QueueGauge?
@@ -58,7 +58,7 @@ struct OutgoingFrame: Sendable {
         if !last.isEmpty { self.rest.append(last) }
     }
 
-    /// Stands where a frame was that is gone.
+    /// The placeholder for a frame that has been sent.
     static let sent = OutgoingFrame()
 
     private init() {
@@ -71,6 +71,6 @@ struct OutgoingFrame: Sendable {
         withUnsafeBytes(of: UInt32(truncatingIfNeeded: number).bigEndian) { bytes.append(contentsOf: $0) }
     }
 
-    /// All pieces in one, as they travel.
+    /// All pieces concatenated, as on the wire.
     var bytes: [UInt8] { self.rest.reduce(self.first, +) }
 }

@@ -1,7 +1,8 @@
 import Identifiers
 import RaftCore
 
-/// Why a well-formed frame is no message this release knows. The connection is kept: a newer peer may send more kinds.
+/// A well-formed frame with a message that this release does not know. The connection is kept, since a newer peer may
+/// send more kinds.
 struct UnknownMessage: Error, Hashable, Sendable {
     var text: String
 }

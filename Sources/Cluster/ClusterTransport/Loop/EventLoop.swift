@@ -2,7 +2,7 @@ import CLibuv
 import Foundation
 import Synchronization
 
-/// A libuv loop on a thread of its own. What it runs belongs to its thread; others reach it with `post`.
+/// A libuv loop on its own thread. Its objects belong to that thread; other threads use `post`.
 ///
 /// `@unchecked Sendable`: the inbox is behind a mutex, `uv_async_send` is allowed from any thread while the inbox is
 /// open, and everything else is touched before the thread starts or on it.
@@ -39,7 +39,7 @@ final class EventLoop: @unchecked Sendable {
 
     static func text(of code: Int32) -> String { uv_strerror(code).map { String(cString: $0) } ?? "error \(code)" }
 
-    /// Has the loop's thread run the job soon, in the order of posting. False when the loop has ended.
+    /// Runs the job on the loop's thread, in the order of posting. Returns false if the loop has ended.
     @discardableResult
     func post(_ job: @escaping Job) -> Bool {
         self.inbox.withLock { inbox in
@@ -51,7 +51,7 @@ final class EventLoop: @unchecked Sendable {
         }
     }
 
-    /// Sets what jobs work on; before anything else happens.
+    /// Sets the object that jobs work on. Call it first.
     func attach(_ core: TransportCore) { self.core = core }
 
     /// Starts the thread; once.
@@ -85,7 +85,7 @@ final class EventLoop: @unchecked Sendable {
         self.core = nil
     }
 
-    /// Takes no more jobs; those that were taken are run. The loop then ends with its last handle.
+    /// Stops accepting jobs, and runs the queued ones. The loop ends when its last handle is closed.
     func close() {
         let jobs = self.inbox.withLock { inbox -> [Job]? in
             guard inbox.isOpen else { return nil }

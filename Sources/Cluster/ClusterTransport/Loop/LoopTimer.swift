@@ -1,6 +1,6 @@
 import CLibuv
 
-/// A timer of the loop. Must be closed; used only in the loop's turn.
+/// A timer of the loop. Must be closed; used only on the loop's thread.
 final class LoopTimer {
     private let handle: UnsafeMutablePointer<uv_timer_t>
     private var action: (() -> Void)?
@@ -13,7 +13,7 @@ final class LoopTimer {
         self.handle.pointee.data = Unmanaged.passRetained(self).toOpaque()
     }
 
-    /// Runs the action after so many milliseconds, and then again and again if asked to.
+    /// Runs the action after a delay in milliseconds, and optionally repeats it.
     func start(after milliseconds: UInt64, repeating: UInt64 = 0, _ action: @escaping () -> Void) {
         guard !self.isClosed else { return }
         self.action = action

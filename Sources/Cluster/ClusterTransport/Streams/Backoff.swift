@@ -1,4 +1,4 @@
-/// How long to wait before a connection is tried again: not at all at first, then at random up to a bound that doubles.
+/// The delay before reconnecting: none at first, then exponential back-off with jitter.
 struct Backoff: Hashable, Sendable {
     let first: UInt64
     let longest: UInt64
@@ -16,7 +16,7 @@ struct Backoff: Hashable, Sendable {
         defer { self.failures = min(self.failures + 1, 32) }
         guard self.failures > 0 else { return 0 }
         let bound = min(self.longest, self.first << UInt64(min(self.failures - 1, 30)))
-        // At least half the bound, so that waits grow; the rest at random, so that nodes do not meet again and again.
+        // At least half the bound, so that delays grow; the rest is jitter, so that nodes do not keep colliding.
         return bound / 2 + UInt64(chance * Double(bound - bound / 2 + 1))
     }
 

@@ -4,19 +4,19 @@ import Dispatch
 import Identifiers
 import RaftCore
 
-/// A part of a file as it came, checked.
+/// A verified piece of a downloaded file.
 package struct BulkPiece: Sendable {
-    /// Where its first byte stands in the file.
+    /// The file offset of its first byte.
     package var offset: UInt64
     package var bytes: [UInt8]
     /// The size of the whole file.
     package var fileSize: UInt64
 }
 
-/// Who is waited for in a download. While this node writes what came, the peer may have nothing more to send: that
-/// time does not count against it. Times are milliseconds of one clock.
+/// Detects a stalled download. Time in which this node is still writing received pieces does not count against the
+/// peer. Times are milliseconds of one clock.
 struct BulkProgress {
-    /// Pieces that came and are not written yet.
+    /// Pieces that were received and are not written yet.
     private var inHand = 0
     private var last: UInt64
 
@@ -35,8 +35,8 @@ struct BulkProgress {
     func isStalled(at time: UInt64, after limit: UInt64) -> Bool { self.inHand == 0 && time &- self.last > limit }
 }
 
-/// A file on its way from a peer. Its state belongs to the loop's thread; pieces are checked and handed over on a
-/// queue of its own, and only then asked for anew: whoever writes slowly is sent slowly.
+/// A download from a peer. Its state belongs to the loop's thread. Pieces are verified and delivered on a separate
+/// queue, and credit is granted only afterwards, so a slow writer slows the sender.
 final class BulkFetching {
     let id: UInt64
     let node: NodeID
@@ -47,7 +47,7 @@ final class BulkFetching {
     private let queue = DispatchQueue(label: "thalweg.bulk.fetch", qos: .utility)
     private var expectedOffset: UInt64
     private var fileSize: UInt64?
-    /// Handed over by the queue but not yet allowed anew.
+    /// Bytes delivered, for which no new credit has been granted yet.
     private var consumed: UInt64 = 0
     private var progress: BulkProgress
 
@@ -72,7 +72,7 @@ final class BulkFetching {
     /// Whether the peer has kept this node waiting for so many milliseconds.
     func isStalled(at time: UInt64, after limit: UInt64) -> Bool { self.progress.isStalled(at: time, after: limit) }
 
-    /// Takes in a piece; throws what is wrong with it.
+    /// Accepts a piece, or throws if it is invalid.
     func receive(_ piece: WirePiece, _ bytes: [UInt8]) throws(TransportError) {
         let (end, overflow) = piece.offset.addingReportingOverflow(UInt64(bytes.count))
         guard piece.offset == self.expectedOffset, !overflow, end <= piece.fileSize,
@@ -135,7 +135,7 @@ final class BulkFetching {
         core.touch(self.connection)
     }
 
-    /// Ends the wait of whoever fetches, after the pieces before it were handed over.
+    /// Completes the download, after the pending pieces have been delivered.
     func end(_ result: Result<UInt64, TransportError>) {
         nonisolated(unsafe) let finish = self.finish
         self.queue.async { finish(result) }
@@ -185,7 +185,7 @@ extension TransportCore {
         }
     }
 
-    /// Ends a download, and has the peer stop unless it has.
+    /// Ends a download, and tells the peer to stop if necessary.
     func endFetch(_ id: UInt64, _ result: Result<UInt64, TransportError>, tellPeer: Bool = true) {
         guard let fetch = self.fetches.removeValue(forKey: id) else { return }
         if tellPeer, fetch.connection.isReady {
@@ -210,7 +210,7 @@ extension TransportCore {
         for id in self.fetches.keys { self.endFetch(id, .failure(TransportError(.transfer, "This node stops"))) }
     }
 
-    /// The connection has sent what it had: files may be read on.
+    /// Resumes reading files once the connection's queue has drained.
     func drained(_ connection: Connection) {
         for sending in connection.sendings.values { sending.pump() }
     }
@@ -242,7 +242,7 @@ extension TransportCore {
                 sending.add(credit: credit.bytes)
             }
         case .piece(let piece):
-            // Pieces of a download that was given up are still on their way.
+            // Pieces of a cancelled download may still be in flight.
             guard let fetch = self.fetches[piece.id], fetch.connection === connection else { return }
             do throws(TransportError) {
                 guard attachments.count == 1 else {

@@ -4,11 +4,11 @@ import Glibc
 import Identifiers
 import RaftCore
 
-/// A file on its way to a peer. Its state belongs to the loop's thread; the file is read on a queue of its own.
+/// An upload to a peer. Its state belongs to the loop's thread; the file is read on a separate queue.
 final class BulkSending {
-    /// Read at once at most, in bytes.
+    /// The most bytes of one read.
     private static let readBytes: UInt64 = 1 << 20
-    /// As long as so much waits in the connection, nothing more is read.
+    /// Reading pauses while this many bytes are queued in the connection.
     private static let waitingBytes = 1 << 20
 
     let id: UInt64
@@ -16,7 +16,7 @@ final class BulkSending {
     private unowned let connection: Connection
     private let reader: BulkFileReader
     private let queue = DispatchQueue(label: "thalweg.bulk.send", qos: .utility)
-    /// How many bytes the peer wants to get without asking again.
+    /// The bytes that the peer accepts without granting more credit.
     private var credit: UInt64
     private var offset: UInt64
     private var size: UInt64?
@@ -54,14 +54,14 @@ final class BulkSending {
         }
     }
 
-    /// Lets the peer have so many bytes more.
+    /// Adds credit from the peer.
     func add(credit: UInt64) {
         let (sum, overflow) = self.credit.addingReportingOverflow(credit)
         self.credit = overflow ? .max : sum
         self.pump()
     }
 
-    /// Reads on, if the peer wants more and the connection has space.
+    /// Continues reading, if there is credit and the connection has space.
     func pump() {
         guard let size = self.size, !self.isReading, !self.isCancelled, self.offset < size, self.credit > 0,
             self.connection.outbox.byteCount < Self.waitingBytes
@@ -107,7 +107,7 @@ final class BulkSending {
         self.cancel()
     }
 
-    /// Gives up the file. The owner removes it from the connection.
+    /// Cancels the upload. The owner removes it from the connection.
     func cancel() {
         guard !self.isCancelled else { return }
         self.isCancelled = true
@@ -167,7 +167,7 @@ final class BulkFileReader: @unchecked Sendable {
         }
     }
 
-    /// So many bytes from this offset as frames.
+    /// Reads a range of the file as frames.
     func read(_ count: UInt64, at offset: UInt64) -> Result<[OutgoingFrame], TransportError> {
         var frames: [OutgoingFrame] = []
         var done: UInt64 = 0

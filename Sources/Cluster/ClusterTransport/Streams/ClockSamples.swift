@@ -1,4 +1,4 @@
-/// What the last pings tell about the way to a peer and its clock. The shortest round trip bounds the error best.
+/// Estimates a peer's round trip and clock offset from the last pings. The shortest round trip has the smallest error.
 struct ClockSamples: Hashable, Sendable {
     struct Sample: Hashable, Sendable {
         /// In microseconds.

@@ -4,7 +4,7 @@ extension Connection {
     /// How much is encrypted at once: enough to be fast, little enough to let other connections have their turn.
     private static let chunkBytes = 256 << 10
 
-    /// Encrypts and sends what waits, as far as the socket takes it. The rest follows by itself.
+    /// Encrypts and sends queued frames, as far as the socket takes them. The rest follows asynchronously.
     func flush() {
         self.isTouched = false
         guard self.phase != .closed, !self.isWriting, let tls = self.tls else { return }
@@ -31,7 +31,7 @@ extension Connection {
         return isDone
     }
 
-    /// Moves encrypted bytes to where they stay until they are written.
+    /// Moves encrypted bytes to a buffer that stays valid until they are written.
     private func takeOutput(_ tls: TLSSession) -> Int {
         let waiting = tls.outputBytes
         guard waiting > 0 else { return 0 }
@@ -42,7 +42,7 @@ extension Connection {
         return tls.takeOutput(into: self.output)
     }
 
-    /// Writes the first bytes of the output; true when all are with the system already.
+    /// Writes the first bytes of the output. Returns true if the kernel took all of them at once.
     private func write(_ count: Int, isFirst: Bool) -> Bool {
         let start = self.output.assumingMemoryBound(to: CChar.self).baseAddress
         var written = 0
@@ -71,7 +71,7 @@ extension Connection {
         return false
     }
 
-    /// Nothing more is written. The loop's own thread closes the connection, since that calls the node.
+    /// Stops writing. The close is posted to the loop, since it calls back into the node.
     private func failWriting(_ reason: String) {
         self.isWriting = true
         let serial = self.serial
@@ -85,8 +85,8 @@ extension Connection {
         self.flush()
     }
 
-    /// Everything was sent: ends the stream in our direction and waits for the peer's end, so that nothing is lost on
-    /// the way as it would be if the socket were closed with bytes unread.
+    /// Half-closes the stream once everything is sent, and waits for the peer's end. Closing a socket with unread bytes
+    /// could lose data in transit.
     private func shutDown(_ tls: TLSSession) {
         guard self.outbox.isEmpty, !self.isWriting else { return }
         guard !self.hasShutDown else { return }

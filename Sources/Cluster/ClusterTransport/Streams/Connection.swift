@@ -9,15 +9,15 @@ enum ConnectionEnd: Hashable, Sendable {
     case portRefused
     /// The network failed, the peer closed or was silent for too long.
     case failed(String)
-    /// One side does not want the other.
+    /// One side rejected the other.
     case refused(Refusal)
-    /// The peer said that it stops.
+    /// The peer announced its shutdown.
     case goodbye
-    /// This node wanted it so.
+    /// This node closed it.
     case local
 }
 
-/// One TLS connection to a peer, dialled or accepted, for one stream. Used only in the loop's turn; the loop keeps it
+/// One TLS connection to a peer, dialled or accepted, for one stream. Used only on the loop's thread; the loop keeps it
 /// until its handle is closed.
 final class Connection {
     enum Phase: Hashable {
@@ -27,12 +27,12 @@ final class Connection {
         case handshaking
         /// Next: held, ready, closing, closed.
         case waitingForHello
-        /// The hello came, and whether its sender may be talked to is being found out. Nothing is read meanwhile. Next:
-        /// ready, closing, closed.
+        /// The hello has arrived, and its sender's identity is being checked. Nothing is read meanwhile. Next: ready,
+        /// closing, closed.
         case held
         /// Next: closing, closed.
         case ready
-        /// What waits is still sent, what comes is thrown away. Next: closed.
+        /// Queued frames are still sent, and incoming ones are discarded. Next: closed.
         case closing
         case closed
     }
@@ -47,12 +47,12 @@ final class Connection {
     let serial: UInt64
     let role: Role
     private(set) var phase: Phase
-    /// Who is at the other end, once the certificate says so.
+    /// The peer's identity, once its certificate is verified.
     private(set) var certificate: CertificateName?
     private(set) var stream: StreamKind?
-    /// The data folder at the other end, as its hello says it; empty before.
+    /// The peer's data folder id from its hello; empty before.
     private(set) var directoryID = ""
-    /// The process at the other end, as its hello says it; zero before, and for older releases.
+    /// The peer's process id from its hello; zero before, and for older releases.
     private(set) var processID: UInt64 = 0
     /// Since when the connection is ready, by the loop's clock in milliseconds.
     private(set) var readySince: UInt64 = 0
@@ -102,7 +102,7 @@ final class Connection {
         self.tcp.deallocate()
     }
 
-    /// A hello and a refusal are short; nothing longer is read from a stranger.
+    /// The frame limit before authentication. A hello and a refusal are short.
     private static let helloBytes = 4_096
 
     var peer: NodeID? { self.certificate?.node }
@@ -145,7 +145,7 @@ final class Connection {
         self.secure()
     }
 
-    /// Starts the TLS handshake on a connection that stands.
+    /// Starts the TLS handshake on an established connection.
     func secure() {
         guard self.phase == .connecting else { return }
         self.phase = .handshaking
@@ -212,7 +212,7 @@ final class Connection {
         self.proceed()
     }
 
-    /// Goes on with whatever the bytes that came allow.
+    /// Processes the received bytes as far as possible.
     private func proceed() {
         guard let tls = self.tls else { return }
         do {
@@ -312,7 +312,7 @@ final class Connection {
         }
     }
 
-    /// Reads nothing until it is known whether the sender of the hello may be talked to.
+    /// Stops reading until the sender of the hello is admitted or refused.
     func hold() {
         guard self.phase == .waitingForHello else { return }
         self.phase = .held
@@ -320,7 +320,7 @@ final class Connection {
         uv_read_stop(self.streamHandle)
     }
 
-    /// The sender of the hello may be talked to.
+    /// Admits the sender of the hello.
     func welcome() {
         guard let stream = self.stream, self.phase == .waitingForHello || self.phase == .held else { return }
         let wasHeld = self.phase == .held
@@ -344,7 +344,7 @@ final class Connection {
         if silence > self.core.limits.idleMilliseconds {
             return self.close(.failed("Expected a sign of life, but got none for \(silence) ms"))
         }
-        // One side asks, both learn that the other lives.
+        // Only the dialling side pings; both sides learn that the other is alive.
         guard case .dialed = self.role else { return }
         self.enqueuePing()
         self.flush()
@@ -373,7 +373,7 @@ final class Connection {
 
     // MARK: Closing
 
-    /// Tells the peer why it is refused, if it can hear that, and closes.
+    /// Sends the peer the reason for its refusal, if the handshake is complete, and closes.
     func refuse(_ refusal: Refusal) {
         guard self.phase != .closing, self.phase != .closed else { return }
         let canHear = self.phase == .waitingForHello || self.phase == .held || self.phase == .ready
@@ -390,7 +390,7 @@ final class Connection {
     func closeAfterFlush(_ end: ConnectionEnd) {
         guard self.phase != .closing, self.phase != .closed else { return }
         guard self.phase != .connecting else { return self.close(end) }
-        // The peer's end of the stream is waited for, and comes by reading.
+        // Keep reading, to see the peer's end of the stream.
         if self.phase == .held, !self.startReading() { return }
         self.phase = .closing
         self.end = end

@@ -1,12 +1,12 @@
 import Identifiers
 
-/// Who a node is, as its hello and its certificate say it.
+/// A node's identity, as stated by its hello and its certificate.
 struct Identity: Hashable, Sendable {
     /// The version of the frames. Raised when an older reader would misunderstand them.
     static let protocolVersion: UInt32 = 1
     static let oldestProtocolVersion: UInt32 = 1
     static let longestName = 128
-    /// Of what a peer says about its refusal, in characters.
+    /// The longest refusal reason of a peer that is kept, in characters.
     static let longestReason = 512
 
     var node: NodeID
@@ -16,7 +16,7 @@ struct Identity: Hashable, Sendable {
     var oldestFeatureLevel: UInt32
     var protocolVersion = Self.protocolVersion
     var oldestProtocolVersion = Self.oldestProtocolVersion
-    /// Drawn by each start of a process; zero where it does not matter.
+    /// Random for each start of a process; zero where it does not matter.
     var processID: UInt64 = 0
 
     /// The hello that opens a stream of this kind.
@@ -40,8 +40,8 @@ struct Identity: Hashable, Sendable {
 
     /// The stream a hello opens.
     ///
-    /// - Parameter certificate: who the peer's certificate says it is.
-    /// - Throws: why the peer must not be talked to.
+    /// - Parameter certificate: the identity in the peer's certificate.
+    /// - Throws: the reason for refusing the peer.
     func stream(openedBy hello: WireHello, certificate: CertificateName) throws(Refusal) -> StreamKind {
         guard self.oldestProtocolVersion <= hello.protocolVersion, hello.oldestProtocolVersion <= self.protocolVersion
         else {
@@ -96,7 +96,7 @@ struct Identity: Hashable, Sendable {
         }
     }
 
-    /// Text of a peer for the log: short, and without anything but letters, digits and a few signs.
+    /// Sanitises a peer's text for the log: truncated, and printable ASCII only.
     static func shown(_ text: String, limit: Int = Self.longestName) -> String {
         let allowed = text.unicodeScalars.prefix(limit).map { scalar in
             scalar.isASCII && scalar.value >= 0x20 && scalar.value < 0x7F ? Character(scalar) : "?"
@@ -107,7 +107,7 @@ struct Identity: Hashable, Sendable {
 
 /// Why a connection is not used.
 struct Refusal: Error, Hashable, Sendable {
-    /// Known to the other side by its number; a number is never used again.
+    /// Sent by number, so a number is never reused.
     enum Code: UInt32, Hashable, Sendable {
         case malformed = 1
         case wrongCluster = 2

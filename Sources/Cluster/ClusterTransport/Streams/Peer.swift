@@ -2,7 +2,7 @@ import Identifiers
 import Logging
 import RaftCore
 
-/// Another node, as this one sees it. Used only in the loop's turn.
+/// Another node, as seen by this one. Used only on the loop's thread.
 final class Peer {
     let node: NodeID
     private unowned let core: TransportCore
@@ -12,15 +12,15 @@ final class Peer {
     let gauge = QueueGauge()
     var clock = ClockSamples()
     var lastRefusal: String?
-    /// The data folder it showed first. Another one under the same node identifier is refused. With a memory of folders
-    /// only as long as it is connected: what is to be kept for longer is there.
+    /// The data folder id that it showed first. Another one under the same node id is refused. With a
+    /// `DirectoryRegistry`, this is kept only while the peer is connected.
     var directoryID: String?
-    /// Set while it is being found out which of two processes is talked to.
+    /// Set while two processes claim its identity.
     var probe: ProcessProbe?
     var hasSaidGoodbye = false
-    /// Whether consensus messages reach it, as last told.
+    /// Whether Raft messages reach it, as last reported to the handler.
     private var isConnected = false
-    /// Whether it was connected since the last hint that its process is dead.
+    /// Whether it has been connected since its process was last reported dead.
     private var mayHint = false
     /// Whether its port refused the last attempt.
     private var isPortRefused = false
@@ -37,7 +37,7 @@ final class Peer {
 
     subscript(stream: StreamKind) -> PeerLane { self.lanes[Int(stream.rawValue)] }
 
-    /// Dials the address from now on, or nothing.
+    /// Sets the address to dial; nil stops dialling.
     func setAddress(_ address: PeerAddress?) {
         guard self.address != address else { return }
         self.address = address
@@ -48,7 +48,7 @@ final class Peer {
         self.update()
     }
 
-    /// Tells the node when the peer came or went.
+    /// Notifies the handler when the peer connects or disconnects.
     func update() {
         let isConnected = self[.consensus].usable != nil
         guard isConnected != self.isConnected else { return }
@@ -65,15 +65,15 @@ final class Peer {
         if !isConnected, self.isPortRefused { self.portRefused() }
     }
 
-    /// Nothing can be sent to it any more.
+    /// Whether it has no usable connection.
     var isGone: Bool { !self.connections.contains { $0.isReady } }
 
     /// The peer was reached at its address.
     func portAnswered() { self.isPortRefused = false }
 
-    /// The peer's port refuses connections. That is news only of one that was connected and did not say goodbye.
+    /// Handles a refused connection. That indicates a crash only if the peer was connected and did not say goodbye.
     func portRefused() {
-        // What the peer dialled may end a moment later than what we did.
+        // The connection that the peer dialled may end a moment later than ours.
         self.isPortRefused = true
         guard self.mayHint, !self.isConnected else { return }
         self.mayHint = false

@@ -2,8 +2,8 @@ import CLibuv
 import Logging
 import RaftCore
 
-/// What one stream to a peer consists of: the connection this node dials and the one the peer dials. Each side dials,
-/// so each notices at once when the other's process is gone. Used only in the loop's turn.
+/// One stream to a peer: the connection that this node dials, and the one that the peer dials. Both sides dial, so each
+/// notices at once when the other's process exits. Used only on the loop's thread.
 final class PeerLane {
     let stream: StreamKind
     unowned let peer: Peer
@@ -16,7 +16,7 @@ final class PeerLane {
     private var addresses: [sockaddr_storage] = []
     /// Whether each address tried so far refused.
     private var allRefused = true
-    /// Counts attempts, so that a name that is resolved too late is of no use.
+    /// Counts attempts, so that a late name resolution is ignored.
     private var attempt = 0
     private var isDialing = false
 
@@ -55,7 +55,7 @@ final class PeerLane {
 
     // MARK: Dialling
 
-    /// Connects, now or after the wait that is due, unless it does already.
+    /// Connects, after the back-off if one is due, unless it is already connecting or connected.
     func dial() {
         guard self.peer.address != nil, self.outgoing == nil, !self.isDialing, self.core.mayConnect else { return }
         self.isDialing = true
@@ -106,13 +106,13 @@ final class PeerLane {
         }
     }
 
-    /// The connection this node dialled is of no use any more.
+    /// Handles the end of the connection that this node dialled.
     func outgoingEnded(_ connection: Connection, _ end: ConnectionEnd) {
         guard self.outgoing === connection else { return }
         self.outgoing = nil
         if end != .portRefused { self.allRefused = false }
         if connection.readySince == 0, !self.addresses.isEmpty, self.core.mayConnect { return self.dialNext() }
-        // After a connection that lived, the first attempt is made at once; after one that did not, there is no hurry.
+        // Reconnect at once after a connection that lasted, and with back-off otherwise.
         if connection.readySince != 0, uv_now(self.core.loop.handle) &- connection.readySince >= 100 {
             self.backoff.reset()
         }
@@ -136,7 +136,7 @@ final class PeerLane {
         if self.stream == .consensus { self.peer.portAnswered() }
     }
 
-    /// Tries again soon: the peer has just dialled us, so it lives.
+    /// Retries at once: the peer has just dialled us, so it is alive.
     func retrySoon() {
         guard self.outgoing == nil, self.isDialing, self.timer.isActive else { return }
         self.backoff.reset()

@@ -3,10 +3,10 @@ import Identifiers
 import Logging
 import RaftCore
 
-/// The question which of two processes with one identity may be talked to: the one that is connected already, unless
-/// it does not answer any more. Its state belongs to the loop's thread.
+/// Decides between two processes with one identity. The one that is already connected wins, unless it no longer
+/// responds. Its state belongs to the loop's thread.
 final class ProcessProbe {
-    /// By the monotonic clock in nanoseconds: only what was asked since then tells that the older process lives.
+    /// In nanoseconds of the monotonic clock. Only pings sent since then prove that the older process is alive.
     let started: UInt64
     let timer: LoopTimer
     /// Connections of younger processes, in the order of their hellos.
@@ -19,9 +19,9 @@ final class ProcessProbe {
 }
 
 extension TransportCore {
-    /// Lets a connection whose hello is fine be used, unless another process with its identity is connected. Then it is
-    /// held until that one has shown that it lives, or was silent for too long: a copied data folder must not take its
-    /// original's place, but a node whose host lost power must come back at once.
+    /// Admits a connection with a valid hello, unless another process with its identity is connected. It is then held
+    /// until that process responds or times out: a copied data folder must not replace its original, but a node whose
+    /// host lost power must be able to return at once.
     func admit(_ connection: Connection) {
         guard let node = connection.peer else { return }
         let peer = self.peer(node)
@@ -43,7 +43,7 @@ extension TransportCore {
     }
 
     private static func rivals(of connection: Connection, at peer: Peer) -> [Connection] {
-        // A release that does not know of processes says zero, and cannot be told apart.
+        // Older releases send no process id, so their processes cannot be told apart.
         guard connection.processID != 0 else { return [] }
         return peer.connections.filter {
             $0.isReady && $0.processID != 0 && $0.processID != connection.processID
@@ -67,7 +67,7 @@ extension TransportCore {
         }
     }
 
-    /// The older process was silent: it is gone, whatever became of its connections.
+    /// The older process did not respond, so it counts as gone even if its connections are open.
     private func silenceEnds(_ probe: ProcessProbe, of peer: Peer) {
         guard peer.probe === probe else { return }
         self.logger.notice(
@@ -84,7 +84,7 @@ extension TransportCore {
         for connection in probe.held { self.release(connection) }
     }
 
-    /// A connection that the probe asked about, or asks for, is gone.
+    /// Handles the loss of a connection involved in a probe.
     func probeLost(_ connection: Connection, of peer: Peer) {
         guard let probe = peer.probe else { return }
         probe.held.removeAll { $0 === connection }
@@ -98,13 +98,13 @@ extension TransportCore {
 
     private func release(_ connection: Connection) {
         guard connection.phase == .held else { return }
-        // Of several younger processes the first has just taken the place.
+        // Admit it again, since an earlier held process may just have taken the place.
         self.admit(connection)
     }
 
     // MARK: Being refused
 
-    /// What a peer's refusal means for this node.
+    /// Handles a peer's refusal of this node.
     func refused(by node: NodeID, _ refusal: WireRefusal) -> Refusal {
         let reason = Identity.shown(refusal.reason, limit: Identity.longestReason)
         switch Refusal.Code(rawValue: refusal.code) {
@@ -115,8 +115,8 @@ extension TransportCore {
         return Refusal(.refusedByPeer, "The peer refused: \(reason)")
     }
 
-    /// Another process with this node's identity lives: this one must not be heard of again, not even when the other
-    /// stops, for its own data may be an old copy.
+    /// Isolates this process because another has its identity. That lasts even after the other stops, since this one's
+    /// data may be an old copy.
     private func exclude(_ reason: String, by node: NodeID) {
         guard self.exclusion == nil else { return }
         self.exclusion = reason

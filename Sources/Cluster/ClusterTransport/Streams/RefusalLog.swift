@@ -1,5 +1,5 @@
-/// Decides which refusals are logged: each one that is new, and the same again only every ten seconds, with the number
-/// of times it happened meanwhile. A peer that dials again and again must not fill the log.
+/// Rate-limits the logging of refusals: each new one is logged, and a repeated one every ten seconds with its count. A
+/// peer that keeps dialling must not fill the log.
 struct RefusalLog {
     private struct Key: Hashable {
         var code: Refusal.Code
@@ -15,14 +15,14 @@ struct RefusalLog {
     private static let longestList = 256
     private var seen: [Key: Seen] = [:]
 
-    /// How many refusals a line now stands for; zero when none is to be written.
+    /// The number of refusals to log in one line now; zero if nothing should be logged.
     mutating func note(_ code: Refusal.Code, of who: String, at now: UInt64) -> Int {
         let key = Key(code: code, who: who)
         guard var entry = self.seen[key] else {
             if self.seen.count >= Self.longestList {
                 self.seen = self.seen.filter { now &- $0.value.loggedAt < Self.repeatMilliseconds }
             }
-            // Very many strangers at once: then even a first line would be one too many.
+            // Too many distinct senders: do not even log a first line.
             guard self.seen.count < Self.longestList else { return 0 }
             self.seen[key] = Seen(loggedAt: now)
             return 1

@@ -10,7 +10,7 @@ final class PendingRequest {
     let connection: Connection
     /// By the loop's clock, in milliseconds.
     let deadline: UInt64
-    /// Whether a byte of it may have left.
+    /// Whether any byte of it may have been sent.
     var isStarted = false
     let finish: (RequestResult) -> Void
 
@@ -22,9 +22,9 @@ final class PendingRequest {
     }
 }
 
-/// The requests that wait for their answers. Used only in the loop's turn.
+/// The requests that wait for their responses. Used only on the loop's thread.
 final class RequestTable {
-    /// How exactly time limits are kept.
+    /// The resolution of time-outs.
     private static let sweepMilliseconds: UInt64 = 10
 
     private(set) var pending: [UInt64: PendingRequest] = [:]
@@ -32,7 +32,7 @@ final class RequestTable {
 
     init(_ loop: EventLoop) { self.timer = LoopTimer(loop) }
 
-    /// The timer runs until it finds nothing: to start it for each request would wake the loop each time.
+    /// The timer keeps running until it finds no request, since starting it for each one would wake the loop each time.
     func add(_ request: PendingRequest, id: UInt64, onSweep: @escaping () -> Void) {
         self.pending[id] = request
         guard !self.timer.isActive else { return }
@@ -47,12 +47,12 @@ final class RequestTable {
 }
 
 extension OutgoingFrame {
-    /// A request or an answer takes at most so many bytes more than its payload.
+    /// The most bytes that a request or response adds to its payload.
     static let requestOverhead = 64
 }
 
 extension TransportCore {
-    // MARK: Asking
+    // MARK: Outgoing requests
 
     /// The connection on which a frame of this size can be sent as a request now.
     private func connection(toAsk node: NodeID, frameBytes: Int) -> Result<Connection, TransportError> {
@@ -120,7 +120,7 @@ extension TransportCore {
         self.flushTouched()
     }
 
-    /// The connection is gone, and with it the answers that were to come on it.
+    /// Fails the requests whose connection has ended.
     func fail(requestsOn connection: Connection) {
         guard connection.stream == .requests else { return }
         for (id, request) in self.requests.pending where request.connection === connection {
@@ -199,7 +199,7 @@ extension TransportCore {
         guard frame.byteCount - OutgoingFrame.prefixBytes <= self.limits.frameBytes,
             waiting == 0 || waiting + frame.byteCount <= self.limits.queuedBytes
         else {
-            // Its other answers are lost too; the callers learn that they do not know.
+            // Its other responses are lost too; their callers get an unknown outcome.
             return connection.close(
                 .failed("Expected the peer to read its answers, but got \(waiting) bytes waiting")
             )

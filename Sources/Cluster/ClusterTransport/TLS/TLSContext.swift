@@ -6,7 +6,7 @@ import Identifiers
 /// `@unchecked Sendable`: the context is not changed after `init`; OpenSSL counts its users itself.
 final class TLSContext: @unchecked Sendable {
     let pointer: OpaquePointer
-    /// Who the own certificate says this node is.
+    /// This node's identity according to its own certificate.
     let name: CertificateName
     /// Seconds from the moment of reading until the own certificate expires; negative when it has.
     let secondsLeft: Int64

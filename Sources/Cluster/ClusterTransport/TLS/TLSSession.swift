@@ -1,7 +1,7 @@
 import COpenSSL
 import RaftCore
 
-/// One side of a TLS connection between two memory buffers: it never touches a socket. Used only in the loop's turn.
+/// One side of a TLS connection between two memory buffers: it never touches a socket. Used only on the loop's thread.
 final class TLSSession {
     enum ReadResult: Hashable {
         case bytes(Int)
@@ -41,7 +41,7 @@ final class TLSSession {
 
     deinit { SSL_free(self.session) }
 
-    /// Notes why a certificate is not accepted; OpenSSL's verdict stands.
+    /// Records why a certificate is rejected, without changing OpenSSL's verdict.
     private static let verified: @convention(c) (Int32, OpaquePointer?) -> Int32 = { verdict, store in
         guard verdict != 1, let store else { return verdict }
         guard let session = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()),
@@ -54,14 +54,14 @@ final class TLSSession {
         return verdict
     }
 
-    /// Takes in what came from the peer.
+    /// Accepts encrypted bytes from the peer.
     func receive(_ bytes: UnsafeRawBufferPointer) {
         guard let start = bytes.baseAddress, !bytes.isEmpty else { return }
         // A memory buffer takes everything or the process is out of memory; then the handshake or the read fails.
         BIO_write(self.incoming, start, Int32(truncatingIfNeeded: bytes.count))
     }
 
-    /// Goes on with the handshake; true when it is done.
+    /// Continues the handshake; true when it is done.
     ///
     /// - Throws: why the peer is not trusted.
     func handshake() throws(Refusal) -> Bool {
@@ -72,7 +72,7 @@ final class TLSSession {
         throw Refusal(.handshake, self.failureText())
     }
 
-    /// Who the peer's certificate says it is.
+    /// The identity in the peer's certificate.
     func peerName() throws(Refusal) -> CertificateName {
         guard let certificate = SSL_get0_peer_certificate(self.session) else {
             throw Refusal(.handshake, "Expected a certificate of the peer, but got none")
@@ -115,7 +115,7 @@ final class TLSSession {
         Int(max(0, BIO_read(self.outgoing, space.baseAddress, Int32(clamping: space.count))))
     }
 
-    // MARK: What went wrong
+    // MARK: Errors
 
     private func failureText() -> String {
         if let verification {
@@ -139,7 +139,7 @@ final class TLSSession {
             + Self.errorText()
     }
 
-    /// What OpenSSL has to say on this thread, newest last.
+    /// OpenSSL's error queue for this thread, newest last.
     static func errorText() -> String {
         var texts: [String] = []
         while texts.count < 8 {
