@@ -1,22 +1,22 @@
 package import Identifiers
 package import StateMachine
 
-/// What is asked of a member whose state is compared with others'. Each question is a piece of work of bounded size;
-/// a member that is not asked any more forgets the comparison by itself.
+/// A query to a member whose state is being compared. Each is a bounded piece of work. A member that gets no more
+/// queries drops the comparison.
 package enum ComparisonQuestion: Hashable, Sendable {
-    /// Look at the state as it is right after the next check entry.
+    /// Capture the state right after the next check entry.
     case prepare
-    /// Write a check entry: whoever leads does.
+    /// Propose a check entry, if this member leads.
     case check
-    /// Go on adding up the rows; in the end: what do they come to?
+    /// Continue hashing the rows, and return the checksums when done.
     case sums
-    /// What do the key ranges of a table come to?
+    /// Return the checksums of a table's key ranges.
     case ranges(table: String)
-    /// Which rows are in these ranges? At most `limit` are told.
+    /// Return the checksums of up to `limit` rows in these ranges.
     case rows(table: String, ranges: [UInt16], limit: Int)
-    /// What is in these rows?
+    /// Return the values of these rows.
     case values(table: String, keys: [RowKey])
-    /// Nothing more is asked.
+    /// End the comparison.
     case finish
 }
 
@@ -31,7 +31,7 @@ package struct RowKey: Hashable, Comparable, Sendable {
     }
 }
 
-/// How many rows some part of a table has, and what they come to.
+/// The row count and checksum of a part of a table.
 package struct PartChecksum: Hashable, Sendable {
     package var rows: UInt64
     package var sum: StateDigest
@@ -42,14 +42,14 @@ package struct PartChecksum: Hashable, Sendable {
     }
 }
 
-/// What the state of a member comes to at an entry.
+/// The checksums of a member's state at an entry.
 package struct StateChecksums: Hashable, Sendable {
-    /// The entry right after which the state was looked at.
+    /// The entry right after which the state was captured.
     package var index: LogIndex
-    /// Whether the rows come to what the member has kept of them all along: without, they were changed from outside.
+    /// Whether the rows match the member's stored digest. If not, they were changed from outside.
     package var isKept: Bool
-    /// Rows of ended instances, also of those that have left the tables for the history: each member moves them in its
-    /// own time, so they are compared as a whole.
+    /// The checksum of ended instances, including archived ones. Each member archives at its own pace, so they are
+    /// compared as a whole.
     package var ended: StateDigest
     /// The other rows, table by table, in one order on all members.
     package var tables: [Table]
@@ -72,7 +72,7 @@ package struct StateChecksums: Hashable, Sendable {
     }
 }
 
-/// A row of a table, by its hash alone.
+/// A row's key and hash.
 package struct RowChecksum: Hashable, Sendable {
     package var key: RowKey
     package var sum: StateDigest
@@ -83,7 +83,7 @@ package struct RowChecksum: Hashable, Sendable {
     }
 }
 
-/// A value of a row as it is shown; long ones are cut, so a sum tells whether two are the same.
+/// A value for display. Long ones are truncated, so the checksum tells whether two are equal.
 package struct FieldValue: Hashable, Sendable {
     package var text: String
     package var sum: StateDigest
@@ -97,7 +97,7 @@ package struct FieldValue: Hashable, Sendable {
     package static let shownBytes = 240
 }
 
-/// The columns of a table, and what is in some of its rows: nil for a row that is not there.
+/// The columns of a table and the values of some rows; nil for a missing row.
 package struct RowValues: Hashable, Sendable {
     package var columns: [String]
     package var rows: [[FieldValue]?]
@@ -108,12 +108,12 @@ package struct RowValues: Hashable, Sendable {
     }
 }
 
-/// What a member says to a `ComparisonQuestion`.
+/// A member's response to a `ComparisonQuestion`.
 package enum ComparisonAnswer: Hashable, Sendable {
     case taken
     /// No check entry has come yet.
     case waiting
-    /// It is reading, and has read so many rows.
+    /// It is still reading, and has read this many rows.
     case reading(rows: UInt64)
     case sums(StateChecksums)
     case ranges([PartChecksum])

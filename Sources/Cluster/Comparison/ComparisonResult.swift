@@ -1,17 +1,17 @@
 package import Identifiers
 
-/// What a comparison of members' states came to.
+/// The result of comparing members' states.
 package struct ComparisonResult: Hashable, Sendable {
     package enum Verdict: Hashable, Sendable {
         case same
         case different
-        /// Fewer than two states could be looked at, at one entry.
+        /// Fewer than two states could be captured at the same entry.
         case incomparable(reason: String)
     }
 
     package struct Member: Hashable, Sendable {
         package var node: UInt64
-        /// Whether its rows come to what it has kept of them all along; nil where that was not seen.
+        /// Whether its rows match its stored digest; nil if unknown.
         package var isKept: Bool?
         /// Why it was not compared; nil if it was.
         package var absence: String?
@@ -26,8 +26,7 @@ package struct ComparisonResult: Hashable, Sendable {
     package var majority: [UInt64]
     /// Tables with rows that differ.
     package var tables: [DifferentTable] = []
-    /// Whether rows differ that belong to instances that have ended. They leave for the history, so they are not
-    /// looked for one by one.
+    /// Whether rows of ended instances differ. They move to the history, so they are not compared one by one.
     package var isEndedDifferent = false
 }
 
@@ -36,9 +35,9 @@ package struct DifferentTable: Hashable, Sendable {
     package var name: String
     /// At most as many as were asked for, by key.
     package var rows: [DifferentRow] = []
-    /// Rows that differ as well, and were not looked at.
+    /// Further differing rows, which are not shown.
     package var moreRows = 0
-    /// Parts of the table that differ as well, and were not looked at row by row.
+    /// Further differing ranges, which were not compared row by row.
     package var openRanges = 0
 }
 
@@ -51,7 +50,7 @@ package struct DifferentRow: Hashable, Sendable {
     package var fields: [DifferentField]
 }
 
-/// What members have in one column of a row.
+/// The members' values in one column of a row.
 package struct DifferentField: Hashable, Sendable {
     package struct Value: Hashable, Sendable {
         package var node: UInt64

@@ -1,21 +1,21 @@
 import StateMachine
 
-/// Finds the rows in which members' states differ, by asking each of them the same questions in rounds: sums of
-/// tables, then of ranges of keys, then of single rows, then what is in them. A pure value: whoever drives it asks
-/// `questions` of the members, hands over what they said, and repeats that until there is a `result`.
+/// Finds the rows in which members' states differ, by sending all of them the same queries in rounds: checksums of
+/// tables, then of key ranges, then of single rows, then their values. A pure value: its driver sends `questions` to
+/// the members, passes back the responses, and repeats until there is a `result`.
 ///
-/// States are only comparable at one entry of the log. All members look at theirs right after the same check entry,
-/// which the leader is asked to write; who met another one begins anew.
+/// States are comparable only at the same log entry. All members capture theirs right after one check entry, which the
+/// leader is asked to propose. If they captured different entries, the comparison starts over.
 package struct StateComparison: Sendable {
     package struct Limits: Hashable, Sendable {
         /// Rows of a table that are shown.
         package var shownRows = 100
-        /// Rows of a table that each member tells the sums of.
+        /// The most rows of a table whose checksums each member lists.
         package var listedRows = 20_000
         /// Rounds without a check entry before it is asked for again, and before a member is left out.
         package var waitingRounds = 20
         package var patience = 100
-        /// How often the members may have looked at different entries.
+        /// How often to try if the members captured different entries.
         package var attempts = 5
 
         package init() {}
@@ -46,7 +46,7 @@ package struct StateComparison: Sendable {
         var node: UInt64
         var absence: String?
         var sums: StateChecksums?
-        /// What it said in the present phase.
+        /// Its response in the current phase.
         var said: ComparisonAnswer?
         var rowsRead: UInt64 = 0
 
@@ -59,15 +59,15 @@ package struct StateComparison: Sendable {
     var phase = Phase.preparing
     var attempt = 1
     var waits = 0
-    /// Tables that differ and are still to be looked at.
+    /// Differing tables that are still to be examined.
     var pending: [String] = []
     var tables: [DifferentTable] = []
-    /// What it came to; nil while it goes on.
+    /// Nil while the comparison is running.
     package private(set) var result: ComparisonResult?
 
     /// - Parameters:
     ///   - nodes: whose states are compared.
-    ///   - voters: how many have a vote: a majority is one of them all.
+    ///   - voters: the number of all voters, which determines the majority.
     package init(nodes: [UInt64], voters: Int, limits: Limits = Limits()) {
         self.limits = limits
         self.voters = voters
@@ -75,7 +75,7 @@ package struct StateComparison: Sendable {
         if nodes.count < 2 { end(.incomparable(reason: "there are fewer than two members with a vote")) }
     }
 
-    /// Whether a moment should pass before the next round: nobody had anything new.
+    /// Whether to pause before the next round, because no member had anything new.
     package private(set) var isWaiting = false
 
     /// How far it is, in words and rows.
@@ -92,7 +92,7 @@ package struct StateComparison: Sendable {
 
     // MARK: Rounds
 
-    /// What is to be asked now, by node.
+    /// The next query for each node.
     package var questions: [Request] {
         guard result == nil else { return [] }
         let question = self.question
@@ -112,7 +112,7 @@ package struct StateComparison: Sendable {
         }
     }
 
-    /// Takes what the members said to `questions`; `failed` stands for one that said nothing.
+    /// Accepts the responses to `questions`; `failed` stands for a member that did not respond.
     package mutating func answered(_ answers: [(node: UInt64, answer: ComparisonAnswer)]) {
         guard result == nil else { return }
         isWaiting = false
@@ -135,7 +135,7 @@ package struct StateComparison: Sendable {
         if present.allSatisfy({ $0.said != nil }) { proceed() }
     }
 
-    /// Ends it from outside.
+    /// Aborts the comparison.
     package mutating func giveUp(_ reason: String) {
         if result == nil { end(.incomparable(reason: reason)) }
     }
@@ -148,7 +148,7 @@ package struct StateComparison: Sendable {
                 members[place].absence = "it has not got to the entry at which the others were compared"
             }
         } else if waits.isMultiple(of: limits.waitingRounds) {
-            // Whoever led may not lead any more: it is asked for again, of all.
+            // The leader may have changed, so ask all members for a check entry again.
             enter(.checking)
         }
     }
@@ -173,7 +173,7 @@ package struct StateComparison: Sendable {
         }
     }
 
-    // MARK: Sums
+    // MARK: Checksums
 
     private var present: [Member] { members.filter(\.isIn) }
 
@@ -243,7 +243,7 @@ package struct StateComparison: Sendable {
         }
         let keys = hashes.filter { row in row.value.contains { $0 != row.value[0] } }.map(\.key).sorted()
         let last = tables.count - 1
-        // Where a list was cut, what a member has beyond its end looks as if it were missing there; it does not count.
+        // Rows beyond the end of a truncated list only appear to be missing, so they are not counted.
         if !isComplete { tables[last].openRanges += 1 }
         tables[last].moreRows = isComplete ? max(0, keys.count - limits.shownRows) : 0
         enter(.reading(Array(keys.prefix(limits.shownRows))))
@@ -258,7 +258,7 @@ package struct StateComparison: Sendable {
             let rows = said.map { ($0.node, $0.values.rows.indices.contains(place) ? $0.values.rows[place] : nil) }
             let columns = said.first?.values.columns ?? []
             let row = Self.row(key, columns, rows)
-            // Beyond the end of a list that was cut a row only looked as if it were missing.
+            // A row beyond the end of a truncated list only appeared to be missing.
             if !row.missing.isEmpty || !row.fields.isEmpty { tables[last].rows.append(row) }
         }
         pending.removeFirst()
@@ -286,7 +286,7 @@ package struct StateComparison: Sendable {
         return DifferentRow(key: text, missing: missing, fields: fields)
     }
 
-    // MARK: The end
+    // MARK: Result
 
     private mutating func end(_ verdict: ComparisonResult.Verdict) {
         let compared = members.filter { $0.isIn && $0.sums != nil }

@@ -1,13 +1,12 @@
 package import Comparison
 package import Identifiers
 
-/// What an operator wants compared.
+/// An operator's request to compare states.
 package struct ComparisonWish: Hashable, Sendable {
-    /// Names the comparison.
     package var id: UInt64
-    /// Whose states; empty for all voters of each group.
+    /// The nodes to compare; empty for all voters of each group.
     package var nodes: [UInt64]
-    /// Rows of each table that are shown.
+    /// The most rows to show of each table.
     package var rows: Int
     package var timeout: Duration
 
@@ -19,11 +18,11 @@ package struct ComparisonWish: Hashable, Sendable {
     }
 }
 
-/// The comparison that a node was asked for last.
+/// The progress and results of a node's latest comparison.
 package struct ComparisonView: Hashable, Sendable {
     package var id: UInt64
     package var isRunning = true
-    /// The group that is being looked at, in which step, and how many rows were read.
+    /// The group being compared, the current step, and how many rows were read.
     package var group: GroupID = 0
     package var step = ""
     package var rows: UInt64 = 0
@@ -33,7 +32,7 @@ package struct ComparisonView: Hashable, Sendable {
     package init(id: UInt64) { self.id = id }
 }
 
-/// What the comparison of a group came to.
+/// The result of comparing one group.
 package struct GroupComparison: Hashable, Sendable {
     package var group: GroupID
     package var result: ComparisonResult

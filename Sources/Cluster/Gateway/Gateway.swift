@@ -2,11 +2,11 @@ package import Identifiers
 package import Outcomes
 package import StateMachine
 
-/// How a command is to be handled on its way.
+/// The options of a command's request.
 package struct RequestOptions: Hashable, Sendable {
-    /// Chosen by the client; a repeated request with it gets the first answer. At most 256 bytes.
+    /// Chosen by the client; a retry with the same key gets the first response. At most 256 bytes.
     package var idempotencyKey: String?
-    /// How long the caller waits for the answer, beside the time it lets an activation wait for jobs.
+    /// How long the caller waits for the response, in addition to `longPolling`.
     package var timeout: Duration
     /// For `activateJobs`: how long to wait for jobs when there are none; nil answers at once.
     package var longPolling: Duration?
@@ -18,7 +18,7 @@ package struct RequestOptions: Hashable, Sendable {
     }
 }
 
-/// Takes commands to the leader of their group and brings the answers back.
+/// Sends commands to the leader of their group, and returns the outcomes.
 package protocol CommandGateway: Sendable {
     func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome
 }
@@ -30,7 +30,7 @@ package struct QueryError: Error, Hashable, Sendable {
         case timeLimit
         /// The node cannot answer now; may be sent again.
         case unavailable
-        /// The query makes no sense; the caller's fault.
+        /// The query is invalid, which is the caller's fault.
         case invalid
         case failed
     }
@@ -49,11 +49,11 @@ package protocol QueryGateway: Sendable {
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage
     /// The row with this key, wherever it is kept.
     func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow?
-    /// The same as the group has it that keeps something else, for what each group has in its own way.
+    /// The same from the group that owns the key `beside`, for rows that differ between groups.
     func row(_ view: View, key: Key, beside: Key, consistency: ReadConsistency) async throws -> ViewRow?
     /// The resource a definition was deployed with.
     func definitionXML(_ key: Key, consistency: ReadConsistency) async throws -> [UInt8]?
-    /// What a tenant keeps in all groups, after everything that was answered. It reads all of that: ask rarely.
+    /// A tenant's usage in all groups, by a linearizable read. It scans all of the tenant's data, so call it rarely.
     func usage(of tenantID: String) async throws -> TenantUsage
 }
 
@@ -69,7 +69,7 @@ extension QueryGateway {
 
 /// How a query is to be answered.
 package enum ReadConsistency: Hashable, Sendable {
-    /// Shows everything that was answered before the query came.
+    /// Shows everything that was acknowledged before the query.
     case linearizable
     /// Whatever this node has, also without a leader.
     case stale
@@ -81,15 +81,15 @@ package struct GroupStatus: Hashable, Sendable {
     package var isLeader: Bool
     /// The node that leads, as far as this node knows.
     package var leader: UInt64? = nil
-    /// What this node is in the group: `leader`, `follower`, `candidate`, `learner` or `none`.
+    /// This node's role in the group: `leader`, `follower`, `candidate`, `learner` or `none`.
     package var role = ""
-    /// What this node's state came to at `digestIndex`; 32 hexadecimal digits.
+    /// The digest of this node's state at `digestIndex`; 32 hexadecimal digits.
     package var digest: String? = nil
     /// The entry that `digest` belongs to. All nodes must have the same digest at the same entry.
     package var digestIndex: LogIndex = .zero
-    /// How sure it is that this node's state is right.
+    /// The condition of this node's state.
     package var state = StateCondition.sound
-    /// Why it is not, in words for the operator.
+    /// Explains any condition other than `sound` to the operator.
     package var stateReason: String? = nil
     /// The last entry at which a majority of the members had the same state as this node; 0 before the first.
     package var confirmedIndex: LogIndex = .zero
@@ -120,15 +120,15 @@ package struct GroupStatus: Hashable, Sendable {
     }
 }
 
-/// What is known of a group's state on a node.
+/// The condition of a group's state on a node.
 package enum StateCondition: String, Hashable, Sendable {
-    /// Nothing speaks against it.
+    /// No problem is known.
     case sound
     /// The members differ, and it is not settled whose state is right.
     case disputed
-    /// An entry cannot be applied to it, so it stands still.
+    /// An entry cannot be applied, so it makes no progress.
     case blocked
-    /// It is wrong, serves nothing, and another member's takes its place.
+    /// It is wrong, and serves nothing until another member's replaces it.
     case repairing
 }
 
@@ -140,11 +140,11 @@ package struct ClusterStatus: Hashable, Sendable {
     package var port: Int
     package var version: String
     package var groups: [GroupStatus]
-    /// What all members support, so that it is used.
+    /// The feature level in use, which all members support.
     package var featureLevel: UInt32 = 1
-    /// What this node's program supports.
+    /// The feature level that this node's binary supports.
     package var supportedFeatureLevel: UInt32 = 1
-    /// Members that have not said that they support more than the cluster's level, if this node does.
+    /// If this node supports a higher level than the cluster's, the members that have not reported the same.
     package var heldBackBy: [UInt64] = []
 
     package init(clusterID: String, nodeID: UInt64, host: String, port: Int, version: String, groups: [GroupStatus]) {
@@ -157,7 +157,7 @@ package struct ClusterStatus: Hashable, Sendable {
     }
 }
 
-/// Something that is not executed any more, and the group it belongs to.
+/// A quarantined item and its group.
 package struct QuarantinedItem: Hashable, Sendable {
     package var group: GroupID
     package var record: QuarantineRecord
@@ -168,17 +168,16 @@ package struct QuarantinedItem: Hashable, Sendable {
     }
 }
 
-/// Tells how the node is.
+/// Reports the node's status.
 package protocol StatusGateway: Sendable {
     func clusterStatus() async -> ClusterStatus
     /// Nil when the node can take commands, else why not.
     func notReadyReason() async -> String?
     /// Nil unless this node is so far behind its leaders, or has not heard of them for so long, that its reads wait.
     func lagReason() async -> String?
-    /// Why what is read here may be wrong: the members' states are in dispute, or this node's stands still. Nil when
-    /// nothing speaks against them.
+    /// Why reads here may be wrong: the members' states are disputed, or this node's is blocked. Otherwise nil.
     func doubt() async -> String?
-    /// What is quarantined as this node has it, by group and subject.
+    /// The quarantined items known to this node, by group and subject.
     func quarantines() async -> [QuarantinedItem]
     /// All metrics in the Prometheus text format.
     func metricsText() async -> String
@@ -186,7 +185,7 @@ package protocol StatusGateway: Sendable {
 
 /// A change of the cluster's members that an operator asks for.
 package enum ClusterChange: Hashable, Sendable {
-    /// A node that receives everything and has no vote yet; `address` is `host:port` for other nodes.
+    /// Adds a node that receives the log but has no vote yet; `address` is `host:port` for other nodes.
     case addLearner(node: UInt64, address: String)
     /// Gives a learner that has caught up its vote.
     case promote(node: UInt64)
@@ -198,24 +197,23 @@ package struct MemberStatus: Hashable, Sendable {
     package var node: UInt64
     /// `host:port` for other nodes.
     package var address: String
-    /// `voter`, `learner`, `none`, or `joining` and `leaving` while a change is under way: the least it is in any
-    /// group, for a node counts for what it can do for all of them.
+    /// `voter`, `learner`, `none`, or `joining` and `leaving` during a change. It is the node's lowest role in any
+    /// group.
     package var role: String
-    /// The same by group, where a group knows it at all.
+    /// Its role in each group whose members are known.
     package var roles: [GroupID: String] = [:]
-    /// What it is in the groups of instances that it has, where a placement table says which; `role` and `roles` are
-    /// then about group 0 alone. Nil where every member has every group.
+    /// Its role in each group of instances that it hosts, if there is a placement table; `role` and `roles` then cover
+    /// only group 0. Nil if every member hosts every group.
     package var replicas: [GroupID: String]?
     /// Whether this node is connected to it (true for itself).
     package var isConnected: Bool
     /// The groups it leads.
     package var leads: [GroupID]
-    /// By group: how many committed entries it does not have yet, as its leader, or for the node that is asked the node
-    /// itself, knows; nil where neither is this node.
+    /// By group, how many committed entries it lacks. Known only if this node leads the group, or is that member.
     package var lag: [GroupID: UInt64]
     /// How far its clock is from this node's, in milliseconds; nil when unknown.
     package var clockOffsetMilliseconds: Int64?
-    /// What it was started with; nil if it has no site, or has never been connected to this node.
+    /// Its configured site; nil if it has none, or has never been connected to this node.
     package var site: String?
     package var electionPriority: Int?
 
@@ -238,26 +236,27 @@ package struct MemberStatus: Hashable, Sendable {
     }
 }
 
-/// Looks after the members of the cluster. Every node takes wishes and passes them on to the leader.
+/// Administers the cluster. Any node accepts a request and forwards it to the leader.
 package protocol ClusterAdministration: Sendable {
     /// In the order of node ids.
     func members() async -> [MemberStatus]
-    /// Asking again for what is done already is `done`; a removal is `tooEarly` while replicas move off the node.
+    /// Idempotent: a change that is already made returns `done`. A removal is `tooEarly` while replicas move off the
+    /// node.
     func change(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome
     func placement() async -> PlacementView
-    /// `done` says that the wish is in the placement table; `placement` shows how far it is carried out.
+    /// `done` means that the placement table was changed; `placement` shows the progress.
     func changePlacement(_ change: PlacementChange, timeout: Duration) async -> RequestOutcome
-    /// Says whose state of all groups that are in dispute is right.
+    /// Chooses a node's state as the right one in all disputed groups.
     func chooseState(of node: UInt64, timeout: Duration) async -> RequestOutcome
-    /// Hands the leadership of all groups to a voter; nil is whoever is furthest.
+    /// Transfers the leadership of all groups to a voter; nil picks the most up-to-date one.
     func transferLeadership(to node: UInt64?, timeout: Duration) async -> RequestOutcome
-    /// For tests: has the time of a server that is alone go on from there, in milliseconds since 1970.
+    /// For tests: advances a single server's clock to this time, in milliseconds since 1970.
     func moveClock(to time: Int64) async -> RequestOutcome
-    /// Begins to compare the members' states, one comparison at a time; `done` says that it goes on now.
+    /// Starts comparing the members' states, one comparison at a time. `done` means that it is running.
     func beginComparison(_ wish: ComparisonWish) async -> RequestOutcome
-    /// The comparison that this node was asked for last; nil before the first.
+    /// This node's latest comparison; nil before the first.
     func comparison() async -> ComparisonView?
-    /// Has this node take a backup as soon as it can, if it has a folder for them.
+    /// Requests a backup as soon as possible, if this node has a backup folder.
     func requestBackup() async
     /// Nil for a node that takes no backups.
     func backupStatus() async -> BackupStatus?

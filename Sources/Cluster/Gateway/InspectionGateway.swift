@@ -1,14 +1,14 @@
-/// What one node has and uses of its machine. What is nil has not been measured yet.
+/// A node's resources and their usage. A nil value has not been measured yet.
 package struct NodeResources: Hashable, Sendable {
     /// In milliseconds since 1970, like `certificateExpiry`.
     package var startTime: Int64
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     package var certificateExpiry: Int64?
     /// Of the file system with the data folder.
     package var diskAvailableBytes: Int64?
     package var diskTotalBytes: Int64?
     package var memoryResidentBytes: Int64?
-    /// The machine's memory, or what the process may have of it.
+    /// The machine's memory, or the process's limit if that is lower.
     package var memoryLimitBytes: Int64?
 
     package init(startTime: Int64) { self.startTime = startTime }
@@ -27,7 +27,7 @@ package struct LogLine: Hashable, Sendable {
     }
 }
 
-/// Why a node has told nothing of itself.
+/// Why a node could not be inspected.
 package enum InspectionFailure: Error, Hashable, Sendable {
     case noMember
     case unreachable(reason: String)
@@ -36,6 +36,6 @@ package enum InspectionFailure: Error, Hashable, Sendable {
 /// Asks any member of the cluster about itself. That needs no quorum.
 package protocol InspectionGateway: Sendable {
     func figures(of node: UInt64) async throws(InspectionFailure) -> NodeResources
-    /// The lines that it still has behind this one; all of them for who has read an earlier process.
+    /// The retained lines after this number; all of them if the number comes from an earlier process.
     func log(of node: UInt64, after number: Int) async throws(InspectionFailure) -> [LogLine]
 }

@@ -1,5 +1,5 @@
-/// Where a node is reached by the other nodes: `host:port`, the host being a DNS name, an IPv4 address, or an IPv6
-/// address in brackets.
+/// A node's address for other nodes: `host:port`, the host being a DNS name, an IPv4 address, or an IPv6 address in
+/// brackets.
 package struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
     /// Longer texts are refused; a DNS name has at most 253 bytes.
     package static let byteLimit = 256
@@ -11,7 +11,7 @@ package struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
-    /// Nil when the text is no such address. Whether the host exists is not asked.
+    /// Returns nil for a malformed address. Does not resolve the host.
     package init?(_ text: some StringProtocol) {
         guard text.utf8.count <= Self.byteLimit, let colon = text.lastIndex(of: ":") else { return nil }
         let digits = text[text.index(after: colon)...].utf8

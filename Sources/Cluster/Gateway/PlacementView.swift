@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// Where the groups of instances are and where they go, as one node knows it.
+/// The current and planned placement of the groups of instances, as known to one node.
 package struct PlacementView: Hashable, Sendable {
     package enum GroupState: String, Hashable, Sendable {
         /// It was just added, and takes no instances yet.
@@ -74,20 +74,20 @@ package struct PlacementView: Hashable, Sendable {
     /// Of the placement table; 0 where there is none.
     package var version: Int64 = 0
     package var replicationFactor = 1
-    /// Nil where nothing is replaced by itself.
+    /// Nil if lost nodes are not replaced automatically.
     package var replaceAfterMilliseconds: Int64?
     package var isPaused = false
     package var groups: [Group] = []
     package var nodes: [Node] = []
-    /// Those under way, then those to come.
+    /// The moves in progress, then the planned ones.
     package var moves: [Move] = []
-    /// The one under way, then the first of those to come.
+    /// The move in progress, then the first planned ones.
     package var slotMoves: [SlotMove] = []
     /// 0 when the groups have even shares.
     package var slotsToMove = 0
-    /// How many groups are still to be handed to the node that is meant to lead them.
+    /// The number of groups that are not led by their preferred leader yet.
     package var leadersToMove = 0
-    /// What an operator has to see to, in words.
+    /// Problems that need an operator.
     package var obstacles: [String] = []
 
     package init() {}
@@ -98,9 +98,9 @@ package struct PlacementView: Hashable, Sendable {
     }
 }
 
-/// What an operator wants of the placement. Asking for the same again changes nothing.
+/// An operator's change of the placement. Each is idempotent.
 package enum PlacementChange: Hashable, Sendable {
-    /// As many groups are added as it takes to have so many.
+    /// Adds groups until there are this many.
     case grow(total: Int)
     case move(GroupID, from: NodeID, to: NodeID)
     case drain(NodeID, isOn: Bool)

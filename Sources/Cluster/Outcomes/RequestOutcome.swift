@@ -1,24 +1,23 @@
 package import StateMachine
 
-/// What became of a request, be it a client's command or an operator's wish: the same words from the replica that
-/// carried it out to the API that tells of it.
+/// The outcome of a client's command or an operator's request, from the replica that executed it to the API.
 package enum RequestOutcome: Hashable, Sendable {
-    /// Carried out, committed and durable. `Answer.rejected` is a refusal of the engine: nothing changed.
+    /// Executed, committed and durable. With `Answer.rejected`, the engine rejected it and nothing changed.
     case answered(Answer)
-    /// Surely not carried out; may be asked again, but not at once.
+    /// Certainly not executed; may be retried after a delay.
     case refused(reason: String)
-    /// Surely not carried out, because another node leads: to be asked there. Does not leave the nodes.
+    /// Certainly not executed, because another node leads; retry there. Never reaches a client.
     case misdirected(reason: String)
-    /// Unknown whether it was, or will be, carried out. With an instance: it was, and created this one, whose end has
-    /// not come or cannot be told.
+    /// It may or may not be executed. With an instance: it was executed and created that instance, whose result is not
+    /// available.
     case unknown(reason: String, instance: Key? = nil)
-    /// A fault of ours; nothing changed.
+    /// An internal error; nothing changed.
     case failed(reason: String)
-    /// What an operator asked for cannot be done as things are; says why and what to do.
+    /// An operator's request cannot be fulfilled; the reason says why and what to do.
     case impossible(reason: String)
-    /// What an operator asked for cannot be done yet, and can be asked again unchanged.
+    /// An operator's request cannot be fulfilled yet, and can be repeated unchanged.
     case tooEarly(reason: String)
 
-    /// Carried out; there is nothing more to say.
+    /// Executed, without a result.
     package static let done = RequestOutcome.answered(.done)
 }
