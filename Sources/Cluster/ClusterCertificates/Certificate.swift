@@ -1,6 +1,6 @@
 internal import COpenSSL
 
-/// A private key. Never leaves the thread that made it.
+/// A private key. Confined to the thread that created it.
 final class PrivateKey {
     let handle: OpaquePointer
 
@@ -13,7 +13,7 @@ final class PrivateKey {
     /// Reads a key without a password.
     init(pem: [UInt8], name: String) throws(CertificateError) {
         let key = withReader(pem) { reader in
-            // A password would be asked for at the terminal; an empty one is given instead.
+            // Supplies an empty password, or OpenSSL would prompt for one at the terminal.
             PEM_read_bio_PrivateKey(reader, nil, { _, _, _, _ in 0 }, nil)
         }
         guard let key else {
@@ -34,11 +34,11 @@ final class PrivateKey {
     }
 }
 
-/// A certificate that was read or made. Never leaves the thread that made it.
+/// An X.509 certificate. Confined to the thread that created it.
 final class Certificate {
     let handle: OpaquePointer
 
-    /// Takes over the handle.
+    /// Takes ownership of the handle.
     init(_ handle: OpaquePointer) { self.handle = handle }
 
     deinit { X509_free(handle) }
@@ -53,7 +53,7 @@ final class Certificate {
             while found.count <= countLimit, let next = PEM_read_bio_X509(reader, nil, { _, _, _, _ in 0 }, nil) {
                 found.append(Certificate(next))
             }
-            // "No start line" is how the end of the text is told.
+            // OpenSSL reports the end of the input as "no start line".
             let reason = Int32(truncatingIfNeeded: ERR_peek_last_error() & 0x7F_FFFF)
             return reason == PEM_R_NO_START_LINE
         }
@@ -74,7 +74,7 @@ final class Certificate {
 
     /// Seconds since 1970; nil when the certificate's own field cannot be read.
     var notBefore: Int64? { Certificate.seconds(X509_get0_notBefore(handle)) }
-    /// Seconds since 1970, the last one of its life; nil when the certificate's own field cannot be read.
+    /// The last second of validity, in seconds since 1970; nil if the field cannot be read.
     var notAfter: Int64? { Certificate.seconds(X509_get0_notAfter(handle)) }
 
     /// The serial number in hexadecimal digits.
@@ -101,14 +101,14 @@ final class Certificate {
         return X509_check_private_key(handle, key.handle) == 1
     }
 
-    /// Whether this one's signature was made with that one's key.
+    /// Whether this certificate was signed with the authority's key.
     func isSigned(by authority: Certificate) -> Bool {
         defer { ERR_clear_error() }
         return X509_verify(handle, X509_get0_pubkey(authority.handle)) == 1
     }
 
-    /// Nil if one of `authorities` signed this certificate and it may be used for both ends of a connection at that
-    /// time (seconds since 1970), else OpenSSL's words for why not.
+    /// Nil if one of `authorities` signed this certificate and it is valid for both client and server authentication at
+    /// `now` (seconds since 1970); otherwise OpenSSL's error message.
     func problem(against authorities: [Certificate], at now: Int64) -> String? {
         guard let store = X509_STORE_new() else { return "out of memory" }
         defer { X509_STORE_free(store) }
@@ -118,7 +118,7 @@ final class Certificate {
         return result == X509_V_OK ? nil : String(cString: X509_verify_cert_error_string(Int(result)))
     }
 
-    /// The names this certificate is for.
+    /// The subject alternative names.
     var names: CertificateNames {
         var names = CertificateNames()
         guard let list = copenssl_names(handle) else {
@@ -147,19 +147,19 @@ final class Certificate {
     }
 }
 
-/// The names in a certificate.
+/// The subject alternative names of a certificate.
 struct CertificateNames {
     var uris: [String] = []
     var hosts: [HostName] = []
 
-    /// Whom it names, if it names exactly one member of one cluster.
+    /// The subject, if the URIs name exactly one.
     var subject: CertificateSubject? {
         let subjects = uris.compactMap { CertificateSubject(uri: $0) }
         return subjects.count == 1 ? subjects[0] : nil
     }
 }
 
-/// Lets `body` read `bytes` as a stream of OpenSSL's.
+/// Passes `bytes` to `body` as an OpenSSL BIO.
 private func withReader<Result>(_ bytes: [UInt8], _ body: (OpaquePointer) -> Result?) -> Result? {
     ERR_clear_error()
     return bytes.withUnsafeBytes { buffer -> Result? in
@@ -171,7 +171,7 @@ private func withReader<Result>(_ bytes: [UInt8], _ body: (OpaquePointer) -> Res
     }
 }
 
-/// What `body` writes to a stream of OpenSSL's; nil when it returns false.
+/// Returns what `body` writes to an OpenSSL BIO; nil if it returns false.
 private func withWriter(_ body: (OpaquePointer) -> Bool) -> [UInt8]? {
     guard let writer = BIO_new(BIO_s_mem()) else { return nil }
     defer { BIO_free(writer) }

@@ -1,12 +1,11 @@
 internal import COpenSSL
 
-/// Why a certificate cannot be made, read or used, and what to do.
+/// Why a certificate cannot be created, read or used, and how to fix it.
 package struct CertificateError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// What is to blame.
     package enum Kind: Equatable, Sendable {
         /// An argument or a given file is wrong.
         case input
-        /// What is there already would be lost, or is used by somebody else.
+        /// Existing files would be lost, or another process is using them.
         case refused
         /// The operating system or OpenSSL failed.
         case system
@@ -20,12 +19,12 @@ package struct CertificateError: Error, Equatable, Sendable, CustomStringConvert
     static func refused(_ text: String) -> CertificateError { CertificateError(kind: .refused, description: text) }
     static func system(_ text: String) -> CertificateError { CertificateError(kind: .system, description: text) }
 
-    /// What OpenSSL says about its last failure in this thread. Its list of errors is empty afterwards.
+    /// Wraps OpenSSL's last error on this thread, and clears the error queue.
     static func openSSL(_ what: String) -> CertificateError {
         .system("Expected \(what), but OpenSSL failed: \(Self.lastReason())")
     }
 
-    /// OpenSSL's words for its last failure in this thread, after which its list of errors is empty.
+    /// Returns OpenSSL's last error message on this thread, and clears the error queue.
     static func lastReason() -> String {
         let code = ERR_peek_last_error()
         ERR_clear_error()

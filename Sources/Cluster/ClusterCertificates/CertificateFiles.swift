@@ -6,9 +6,9 @@
     import Darwin
 #endif
 
-/// The files of one folder: read with a limit, written so that each is there in full or not at all.
+/// The files of one certificate folder. Reads are limited in size and writes are atomic.
 struct CertificateFiles {
-    /// More than any certificate, key or bundle has.
+    /// Larger than any real certificate, key or bundle.
     static let bytesLimit = 1 << 20
 
     let folder: String
@@ -39,8 +39,7 @@ struct CertificateFiles {
         }
     }
 
-    /// Makes the folder for its owner alone, with all folders above it that are missing. One that is there stays as it
-    /// is.
+    /// Creates the folder and its missing parents with mode 0700. An existing folder is left unchanged.
     func makeFolder() throws(CertificateError) {
         guard !folder.isEmpty, !folder.utf8.contains(0) else {
             throw .input("Expected the name of a folder, but got '\(folder)'")
@@ -59,10 +58,10 @@ struct CertificateFiles {
         }
     }
 
-    /// Writes a file beside its final place and syncs it. The old content stays until ``install(_:)``.
+    /// Writes and syncs a file under a temporary name. The old content stays until ``install(_:)``.
     ///
-    /// It belongs to whom today's file belongs to, so that a server still reads what root renewed, and a secret that
-    /// its owner shares with a group stays shared with it.
+    /// The new file gets the current file's owner, so that a server can still read what root renewed. A secret that is
+    /// readable by its group stays so.
     func prepare(_ name: String, _ bytes: [UInt8], isSecret: Bool = false) throws(CertificateError) {
         let target = path(name + Self.newSuffix)
         var today = stat()
@@ -70,7 +69,7 @@ struct CertificateFiles {
         let isShared = isThere && today.st_mode & 0o777 == 0o640
         let mode: mode_t = isSecret ? (isShared ? 0o640 : 0o600) : 0o644
         _ = unlink(target)
-        // Exclusive: never through a link somebody left there.
+        // Create exclusively, so that an existing symbolic link is never followed.
         let descriptor = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw .system("Expected to write '\(target)', but got: \(Self.lastError())") }
         var rest = bytes[...]
@@ -90,21 +89,21 @@ struct CertificateFiles {
         }
     }
 
-    /// Puts what ``prepare(_:_:isSecret:)`` wrote in its place.
+    /// Renames the file from ``prepare(_:_:isSecret:)`` to its final name.
     func install(_ name: String) throws(CertificateError) {
         guard rename(path(name + Self.newSuffix), path(name)) == 0, syncFolder() else {
             throw .system("Expected to replace '\(path(name))', but got: \(Self.lastError())")
         }
     }
 
-    /// Keeps today's file under another name; nothing happens when there is none.
+    /// Copies the current file, if there is one, to its `.old` name.
     func keepOld(_ name: String, isSecret: Bool = false) throws(CertificateError) {
         guard exists(name) else { return }
         try prepare(name + Self.oldSuffix, try read(name), isSecret: isSecret)
         try install(name + Self.oldSuffix)
     }
 
-    /// Runs `body` while no other process changes the folder.
+    /// Runs `body` with an exclusive lock on the folder.
     func locked<Result>(_ body: () throws(CertificateError) -> Result) throws(CertificateError) -> Result {
         let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else {
@@ -117,7 +116,7 @@ struct CertificateFiles {
         return try body()
     }
 
-    /// Whether both are one folder, however their names are written.
+    /// Whether both paths refer to the same folder.
     func isSame(as other: CertificateFiles) -> Bool {
         var mine = stat()
         var others = stat()
@@ -125,7 +124,7 @@ struct CertificateFiles {
             && mine.st_ino == others.st_ino
     }
 
-    /// A secret file may be read by its owner, and by a group if its owner wants so, but by nobody else.
+    /// Checks that a secret file is accessible only to its owner, except that its group may read it.
     func checkSecret(_ name: String) throws(CertificateError) {
         var facts = stat()
         guard stat(path(name), &facts) == 0 else {

@@ -1,4 +1,4 @@
-/// Who a node is, by its certificate.
+/// A node's identity according to its certificate.
 package struct NodeCertificateIdentity: Hashable, Sendable {
     package var clusterID: ClusterIdentifier
     /// At least 1.
@@ -7,12 +7,11 @@ package struct NodeCertificateIdentity: Hashable, Sendable {
     package var hosts: [HostName]
     /// Seconds since 1970.
     package var notBefore: Int64
-    /// Seconds since 1970, the last one of its life.
+    /// The last second of validity, in seconds since 1970.
     package var notAfter: Int64
 }
 
-/// Everything a node needs for its connections, of one moment: the key fits the certificate, also while somebody renews
-/// them.
+/// A consistent set of a node's TLS files: the key matches the certificate even if they are read during a renewal.
 package struct NodeCertificate: Hashable, Sendable {
     package var identity: NodeCertificateIdentity
     /// The node's own certificate, PEM.
@@ -30,7 +29,7 @@ package enum CertificateFolder {
     package static let authorityName = "ca.pem"
     package static let authorityKeyName = "ca.key"
 
-    /// Who the node of that folder is. Fails as ``load(_:now:)`` does.
+    /// The identity of the folder's node. Throws like ``load(_:now:)``.
     package static func read(
         _ path: String,
         now: Int64 = UTCTime.now()
@@ -38,12 +37,11 @@ package enum CertificateFolder {
         try load(path, now: now).identity
     }
 
-    /// Reads and checks everything a node needs.
+    /// Reads and validates a node's certificate, key and authorities.
     ///
-    /// Fails with a ``CertificateError`` that says what to do when a file is missing or no PEM, when others can read
-    /// the key, when the certificate names no node, when key and certificate do not fit, when no authority of `ca.pem`
-    /// that belongs to the same cluster signed it, and when it is not yet or no longer valid at `now` (seconds since
-    /// 1970).
+    /// Throws a ``CertificateError`` if a file is missing or not PEM, the key is readable by others, the certificate
+    /// names no node or does not match the key, no authority of the same cluster in `ca.pem` signed it, or it is not
+    /// valid at `now` (seconds since 1970).
     package static func load(
         _ path: String,
         now: Int64 = UTCTime.now()
@@ -87,12 +85,12 @@ package enum CertificateFolder {
         var certificate: Certificate
         var certificatePEM: [UInt8]
         var keyPEM: [UInt8]
-        /// The certificate still has its temporary name: somebody is between the two steps of a renewal, or died there.
+        /// The certificate still has its temporary name: a renewal is between its two renames, or crashed there.
         var isUnfinished = false
     }
 
-    /// The key and the certificate that fits it. A renewal replaces the key first and the certificate after it, so for
-    /// a moment, or after a crash at that moment, the fitting one still has its temporary name.
+    /// Reads the key and the matching certificate. A renewal replaces the key first, so briefly, or after a crash, the
+    /// matching certificate still has its temporary name.
     static func readPair(_ files: CertificateFiles) throws(CertificateError) -> Pair {
         try files.checkSecret(keyName)
         let keyPEM = try files.read(keyName)

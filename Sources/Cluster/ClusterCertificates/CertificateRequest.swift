@@ -3,21 +3,21 @@ internal import COpenSSL
 /// When a certificate is valid, in seconds since 1970.
 package struct Validity: Hashable, Sendable {
     package var notBefore: Int64
-    /// The last second of its life.
+    /// The last second of validity.
     package var notAfter: Int64
 
-    /// Clocks of machines may differ by that much without a new certificate being refused.
+    /// Allows for clock skew between machines.
     static let backdatingSeconds: Int64 = 300
     package static let daysLimit: Int64 = 36_500
 
-    /// Valid from five minutes before `now`, for that many seconds after it. Zero or less gives one that has expired,
-    /// which drills need.
+    /// Valid from five minutes before `now` until `seconds` after it. Zero or less gives an expired certificate, for
+    /// tests.
     package init(now: Int64, seconds: Int64) {
         notAfter = now + seconds
         notBefore = min(now - Validity.backdatingSeconds, notAfter - 3_600)
     }
 
-    /// As many days as a user asked for, 1 to ``daysLimit``.
+    /// Valid for 1 to ``daysLimit`` days.
     package init(now: Int64, days: Int64) throws(CertificateError) {
         guard (1...Validity.daysLimit).contains(days) else {
             throw .input("Expected 1 to \(Validity.daysLimit) days, but got \(days)")
@@ -26,7 +26,7 @@ package struct Validity: Hashable, Sendable {
     }
 }
 
-/// What a new certificate shall say.
+/// The contents of a certificate to be issued.
 struct CertificateRequest {
     var subject: CertificateSubject
     var hosts: [HostName] = []
@@ -56,8 +56,8 @@ struct CertificateRequest {
         return certificate
     }
 
-    /// The uses of RFC 5280, 4.2.1: an authority signs nodes' certificates and nothing else, no authority below it;
-    /// a node both serves and calls.
+    /// Key usage (RFC 5280, 4.2.1): an authority signs only node certificates, never an intermediate authority; a node
+    /// acts as both server and client.
     private var extensions: [(Int32, String)] {
         let role: [(Int32, String)] =
             subject.nodeID == nil

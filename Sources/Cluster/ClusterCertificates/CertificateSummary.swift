@@ -1,4 +1,4 @@
-/// What an operator wants to know of one certificate.
+/// A certificate's details, for display to an operator.
 package struct CertificateSummary: Equatable, Sendable {
     package enum State: String, Equatable, Sendable {
         case valid
@@ -10,14 +10,14 @@ package struct CertificateSummary: Equatable, Sendable {
         case unusable
     }
 
-    /// Long enough for a renewal that needs somebody who is on holidays.
+    /// Leaves time to renew even if the responsible person is on holiday.
     package static let warningDays: Int64 = 30
 
     package var file: String
     package var state: State
     /// Why it is unusable.
     package var problem: String?
-    /// Nil if the certificate is none of a cluster.
+    /// Nil if it is not a Thalweg cluster certificate.
     package var subject: CertificateSubject?
     package var hosts: [HostName] = []
     package var serial = ""

@@ -1,10 +1,10 @@
 /// A folder with a cluster's authority: `ca.pem` and `ca.key`. Makes and renews certificates.
 package enum ClusterAuthority {
-    /// What was made.
+    /// An issued certificate.
     package struct Issued: Equatable, Sendable {
         package var subject: CertificateSubject
         package var validity: Validity
-        /// The authority ends before the certificate should have; the certificate was cut to the authority's end.
+        /// The validity was shortened so that it does not outlast the authority's.
         package var isCut = false
     }
 
@@ -76,13 +76,12 @@ package enum ClusterAuthority {
         }
     }
 
-    /// Gives a node a new key and a new certificate with its old node id and hosts. The last pair stays as
+    /// Issues a new key and certificate for a node, with the same node ID and hosts. The previous pair is kept as
     /// `node.pem.old` and `node.key.old`.
     ///
-    /// The order makes it safe to die at any point: both new files are written and synced under temporary names; the
-    /// old ones are kept; the new key takes its place; the new certificate takes its place. Between the last two steps
-    /// ``CertificateFolder/load(_:now:)`` finds the certificate that fits the key under its temporary name, and the
-    /// next renewal finishes the step.
+    /// The order is crash-safe: write and sync both new files under temporary names, copy the old ones, rename the key,
+    /// rename the certificate. Between the two renames ``CertificateFolder/load(_:now:)`` finds the matching
+    /// certificate under its temporary name, and the next renewal completes the rename.
     package static func renew(
         _ folder: String,
         authorityFolder: String,

@@ -1,8 +1,8 @@
-/// The name of a cluster: 16 hexadecimal digits in small letters.
+/// A cluster's ID: 16 lowercase hexadecimal digits.
 package struct ClusterIdentifier: Hashable, Sendable, CustomStringConvertible {
     package let description: String
 
-    /// Checks a text; capital letters become small ones.
+    /// Validates the text and converts it to lowercase.
     package init(_ text: String) throws(CertificateError) {
         let digits = text.utf8.map { (UInt8(ascii: "A")...UInt8(ascii: "F")).contains($0) ? $0 + 32 : $0 }
         let isHex = digits.allSatisfy {
@@ -16,7 +16,6 @@ package struct ClusterIdentifier: Hashable, Sendable, CustomStringConvertible {
         description = String(decoding: digits, as: UTF8.self)
     }
 
-    /// A new name by chance.
     package static func random() -> ClusterIdentifier {
         var generator = SystemRandomNumberGenerator()
         let digits = String(UInt64.random(in: 1...UInt64.max, using: &generator), radix: 16)
@@ -26,7 +25,7 @@ package struct ClusterIdentifier: Hashable, Sendable, CustomStringConvertible {
     private init(digits: String) { description = digits }
 }
 
-/// Whom a certificate names, as written in its URI name: `thalweg://CLUSTERID` for a cluster's authority,
+/// A certificate's subject, as written in its URI name: `thalweg://CLUSTERID` for a cluster's authority,
 /// `thalweg://CLUSTERID/node/N` for a node.
 package struct CertificateSubject: Hashable, Sendable {
     package var clusterID: ClusterIdentifier
@@ -38,7 +37,7 @@ package struct CertificateSubject: Hashable, Sendable {
         self.nodeID = nodeID
     }
 
-    /// Reads such a URI; nil when it is none.
+    /// Parses the URI; nil if it has neither form.
     package init?(uri: String) {
         let scheme = "thalweg://"
         guard uri.hasPrefix(scheme) else { return nil }
@@ -53,7 +52,7 @@ package struct CertificateSubject: Hashable, Sendable {
         default:
             return nil
         }
-        // One node, one spelling: no capitals, signs or leading zeros.
+        // Accept only the canonical spelling: no capitals, signs or leading zeros.
         guard self.uri == uri else { return nil }
     }
 

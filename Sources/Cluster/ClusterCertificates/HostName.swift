@@ -70,7 +70,7 @@ package struct HostName: Hashable, Sendable, CustomStringConvertible {
                     isDigit($0) || $0 == hyphen || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0)
                 }
         }
-        // What ends in a number is an address, and a wrong one, else it would have been read as such (RFC 1123, 2.1).
+        // A name that ends in a numeric label is a malformed address; a valid one was parsed above (RFC 1123, 2.1).
         return name.utf8.count <= 253 && isWellFormed && !(labels.last?.allSatisfy(isDigit) ?? true)
     }
 }

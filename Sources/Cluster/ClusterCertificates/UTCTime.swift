@@ -12,7 +12,7 @@ package enum UTCTime {
 
     /// Like `2027-11-22T03:39:24Z`.
     package static func text(_ seconds: Int64) -> String {
-        // The calendar of the library, not the C structure: several C modules declare that one.
+        // Uses Foundation rather than `struct tm`, which several C modules declare.
         Date(timeIntervalSince1970: TimeInterval(seconds)).formatted(.iso8601)
     }
 }

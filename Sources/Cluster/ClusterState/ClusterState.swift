@@ -1,8 +1,8 @@
 package import Records
 package import StateMachine
 
-/// What a cluster as a whole has agreed on. Group 0 decides; each other group takes it over as an event of its own, so
-/// that what it says is known wherever the group goes.
+/// Cluster-wide settings. Group 0 decides them; every other group copies them with an event of its own, so each group's
+/// state is self-contained.
 extension Module {
     package static let clusterState = Module(
         "cluster-state",
@@ -14,7 +14,7 @@ extension Module {
     )
 }
 
-/// One thing that the cluster has agreed on.
+/// One cluster-wide setting.
 package struct ClusterSettingRecord: Hashable, Sendable {
     package var name = ""
     package var value: Int64 = 0
@@ -89,7 +89,7 @@ struct RaiseFeatureLevel: InternalCommandKind, FieldCoded {
     }
 }
 
-/// Tells the machine what level its state has.
+/// Reports the state's feature level to the state machine.
 package final class ClusterState: ModuleRuntime {
     package init() {}
 

@@ -32,11 +32,11 @@ package enum BatchOperationState: UInt8, NumberedWord {
     case active = 1
     case suspended = 2
     case completed = 3
-    /// What is left is being marked as cancelled.
+    /// Its remaining items are being marked as cancelled.
     case canceling = 4
     case canceled = 5
 
-    /// Whether it goes on until all items are through.
+    /// Whether it still has items to process.
     package var isRunning: Bool { self == .active || self == .canceling }
 }
 
@@ -52,7 +52,7 @@ package struct BatchOperationRecord: Hashable, Sendable {
     package var itemCount: Int32
     package var failedCount: Int32
     package var completedCount: Int32
-    /// When it is removed with its items; nil while it goes on.
+    /// When it is removed with its items; nil while it is running.
     package var keptUntil: GroupTime?
 
     package init(
@@ -112,7 +112,7 @@ package enum BatchItemState: UInt8, NumberedWord {
     case active = 0
     case completed = 1
     case failed = 2
-    /// The batch operation was cancelled before it was its turn.
+    /// The batch operation was cancelled before it reached this item.
     case canceled = 3
 }
 
@@ -140,9 +140,9 @@ extension BatchItem: FieldCoded {
     }
 }
 
-/// One item of a batch operation, and what came of it.
+/// One item of a batch operation, and its result.
 package struct BatchItemRecord: Hashable, Sendable {
-    /// Of the row itself; items have their order.
+    /// The row's own key, which orders the items.
     package var key: Key
     package var operationKey: Key
     package var kind: BatchOperationKind
@@ -269,7 +269,7 @@ extension View {
     )
 }
 
-// MARK: What is asked of rows
+// MARK: Queries
 
 extension RecordStore {
     package func batchOperation(_ key: Key) throws -> BatchOperationRecord? {
@@ -278,12 +278,12 @@ extension RecordStore {
 
     package func batchItem(_ key: Key) throws -> BatchItemRecord? { try rows(BatchItemRecord.self).get(key) }
 
-    /// Batch operations that have items to go through, by key, at most `limit`; first those that go on.
+    /// Up to `limit` batch operations with items left to process, by key; the active ones first.
     package func runningBatchOperations(limit: Int) throws -> [BatchOperationRecord] {
         try rows(BatchOperationRecord.self).scan(BatchOperationRecord.running, limit: limit)
     }
 
-    /// Items that nothing was done for yet, in their order, at most `limit`.
+    /// Up to `limit` unprocessed items, in order.
     package func openBatchItems(_ operation: Key, limit: Int) throws -> [BatchItemRecord] {
         try rows(BatchItemRecord.self).scan(BatchItemRecord.open, [.key(operation)], limit: limit)
     }
@@ -293,7 +293,7 @@ extension RecordStore {
         try rows(BatchItemRecord.self).scan(BatchItemRecord.operation, [.key(operation)], limit: limit)
     }
 
-    /// The batch operation that is to go first.
+    /// The batch operation that expires first.
     package func oldestKeptBatchOperation() throws -> BatchOperationRecord? {
         try rows(BatchOperationRecord.self).scan(BatchOperationRecord.kept, limit: 1).first
     }

@@ -1,13 +1,13 @@
 package import Records
 
 /// The placement table as it is stored: one row, and none in a cluster that never had more than one group of instances.
-/// Group 0 has all of it; the other groups are told the counts.
+/// Group 0 has all of it; the other groups have only the counts.
 package struct ClusterLayoutRecord: Hashable, Sendable {
     package var id = ClusterLayoutRecord.only
     /// Counts the changes, from 1.
     package var version: Int64
     package var counts: GroupCounts
-    /// Which nodes have which groups, in a form that is the nodes' business.
+    /// The assignment of groups to nodes, in an encoding that is opaque to the engine.
     package var content: [UInt8]
 
     package init(version: Int64, counts: GroupCounts, content: [UInt8] = []) {

@@ -17,7 +17,7 @@ public struct DefinitionRecord: Hashable, Sendable {
     public var resourceKey: Key
     /// Milliseconds since 1970.
     public var deployedAt: GroupTime
-    /// Since when nothing begins by it any more; its ended instances still refer to it.
+    /// When it was deleted. No instance starts from it any more, but its ended instances still refer to it.
     public var deletedAt: GroupTime?
     /// Nil if it uses no forms. That includes models whose linked forms an early release deployed and ignored.
     public var hasStartForm: Bool?

@@ -2,7 +2,7 @@ public import BPMNModel
 public import Identifiers
 public import Records
 
-/// The life of an element instance (camunda8.md, section 2.1).
+/// The lifecycle of an element instance.
 public enum ElementState: UInt8, NumberedWord {
     case activating = 0
     case activated = 1
@@ -17,8 +17,8 @@ public enum ElementState: UInt8, NumberedWord {
 /// Stored as models spell it.
 extension ElementKind: SpelledWord {}
 
-/// The flows by which an element instance left: their places in the definition's layout (`ProcessLayoutRecord`), as
-/// text with commas.
+/// The outgoing flows that an element instance took: their positions in the definition's layout
+/// (`ProcessLayoutRecord`), as comma-separated text.
 public struct FlowPlaces: Hashable, Sendable, FieldValue {
     public static var columnType: ColumnType { .text }
     public var text = ""
@@ -48,12 +48,12 @@ public struct ElementInstanceRecord: Hashable, Sendable {
     public var state: ElementState
     public var startedAt: GroupTime
     public var endedAt: GroupTime?
-    /// Element instances directly inside that have not ended, plus flows on their way.
+    /// The direct children that have not ended, plus the flows being taken.
     public var activeChildren: Int32
     /// The job, user task or called instance it waits for.
     public var waitsFor: Key?
     public var incidentKey: Key?
-    /// The boundary event's instance that goes on once this one has terminated.
+    /// The boundary event's instance that continues once this one has terminated.
     public var interruptedBy: Key?
     public var takenFlows: FlowPlaces
 

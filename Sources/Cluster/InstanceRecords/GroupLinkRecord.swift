@@ -1,14 +1,15 @@
 package import Identifiers
 package import Records
 
-/// How far two groups are with what one sends to the other.
+/// The sequence numbers of the transfers between this group and another.
 package struct GroupLinkRecord: Hashable, Sendable {
     package var group: GroupID = 0
     /// The last sequence that was sent to it; 0 before the first.
     package var lastSent: Int64 = 0
     /// The last sequence that was received from it; 0 before the first.
     package var lastReceived: Int64 = 0
-    /// No client waits for it to have this sequence, or an earlier one: it had no leader. In group 0 alone.
+    /// Clients no longer wait for it to acknowledge this sequence or an earlier one, because it had no leader. Only in
+    /// group 0.
     package var lastPassedOver: Int64 = 0
 
     package init(group: GroupID = 0) { self.group = group }

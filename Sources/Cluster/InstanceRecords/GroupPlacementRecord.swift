@@ -38,14 +38,14 @@ extension GroupPlacementRecord: Record {
 package enum EngineGroups {
     /// Keeps the cluster's state: definitions and members.
     package static let cluster = GroupMachine.clusterGroup
-    /// The first group of instances. Where there are several, it does for all what one group has to do: it passes
-    /// signals on, and has the timers, signals and conditions that start instances.
+    /// The first group of instances. With several groups, it also does the shared work: it distributes signals, and
+    /// holds the timers, signals and conditions that start instances.
     package static let instances: GroupID = 1
     package static let countLimit = GroupCounts.limit
 }
 
 extension RecordStore {
-    /// The groups of instances, as the states say it of the cluster's group and of the first group of instances.
+    /// The groups of instances, according to the state of group 0 or group 1.
     package func instanceGroups() throws -> [GroupID] {
         let placed = try rows(GroupPlacementRecord.self).scan(limit: .max)
         return placed.isEmpty ? [EngineGroups.instances] : placed.filter { $0.state != .retired }.map(\.group)

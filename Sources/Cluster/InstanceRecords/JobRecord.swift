@@ -1,7 +1,7 @@
 public import Identifiers
 public import Records
 
-/// Where a job stands.
+/// The internal state of a job.
 public enum JobState: UInt8, NumberedWord {
     /// May be activated.
     case activatable = 0
@@ -32,9 +32,9 @@ public enum JobMark: UInt8, NumberedWord {
     case priorityUpdated = 8
 }
 
-/// Who asks for a job.
+/// What a job is for.
 public enum JobRole: UInt8, NumberedWord {
-    /// The element, whose work it is.
+    /// The element's own work.
     case element = 0
     /// An execution listener at the element's start.
     case startListener = 1
@@ -44,9 +44,9 @@ public enum JobRole: UInt8, NumberedWord {
     case adHocSubProcess = 4
     /// An execution listener of a process that is canceled.
     case cancelListener = 5
-    /// An execution listener before an activity is done more than once.
+    /// An execution listener that runs before a multi-instance activity.
     case beforeAllListener = 6
-    /// A listener of a user task that is being made, assigned, changed, completed or canceled.
+    /// A listener of a user task that is being created, assigned, changed, completed or canceled.
     case creatingListener = 7
     case assigningListener = 8
     case updatingListener = 9

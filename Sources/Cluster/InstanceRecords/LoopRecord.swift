@@ -1,6 +1,6 @@
 public import Records
 
-/// An activity that is being done more than once. It is gone when the element instance that holds the inner ones ends.
+/// A multi-instance activity in progress. It is deleted when the element instance that holds the inner ones ends.
 public struct LoopRecord: Hashable, Sendable {
     /// Of the element instance that holds the inner ones.
     public var key: Key
@@ -9,9 +9,9 @@ public struct LoopRecord: Hashable, Sendable {
     /// How many there have been; of an ad-hoc sub-process only whether there was one.
     public var created: Int32
     public var completed: Int32
-    /// Results that were taken together at the end, in order, each with a comma behind it.
+    /// The results joined so far, in order, each followed by a comma.
     public var results: [UInt8]
-    /// Of all results so far.
+    /// The size of all results so far.
     public var resultBytes: Int64
     /// The last inner instance that `LoopResultsJoined` has looked at; 0 before the first.
     public var joinedThrough: Key
@@ -56,7 +56,7 @@ extension LoopRecord: Record {
     }
 }
 
-/// Some of the items that a loop goes through, until the last of them has its inner instance.
+/// A chunk of a loop's items, kept until the last of them has its inner instance.
 public struct LoopItemsRecord: Hashable, Sendable {
     /// How many items a row has, but for the last.
     public static let itemsPerRow: Int32 = 64
@@ -128,7 +128,7 @@ public struct LoopInstanceRecord: Hashable, Sendable {
     /// From 0.
     public var position: Int32
     /// What it adds to the results, as JSON; empty while it has not completed. Those of later ones may follow, each
-    /// behind a comma.
+    /// after a comma.
     public var result: [UInt8]
 
     @inlinable public init(

@@ -10,11 +10,11 @@ package struct MessageRecord: Hashable, Sendable {
     package var variables: VariableDocument
     package var expiresAt: GroupTime
     package var tenantID: String
-    /// Process ids it was correlated to; once each.
+    /// The IDs of the processes that it was correlated to. It correlates to each process only once.
     package var correlatedProcessIDs: [String]
-    /// The key that it was published under, once its slot has moved.
+    /// The original key; set when the message has moved to another group with its slot.
     package var publishedKey: Key?
-    /// Processes that are started by such messages only since after this one, as far as `key` does not say so.
+    /// Processes whose message start event is newer than this message, where comparing keys would not show that.
     package var laterProcessIDs: [String]
 
     package init(
@@ -114,7 +114,7 @@ extension RecordStore {
 }
 
 extension MessageRecord {
-    /// The key that clients know it by.
+    /// The key that clients were given when they published it.
     package var firstKey: Key { publishedKey ?? key }
     package var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
 
@@ -122,7 +122,7 @@ extension MessageRecord {
         laterProcessIDs.contains { $0.hasSameBytes(as: processID) }
     }
 
-    /// Whether a process has had it.
+    /// Whether the message was already correlated to the process.
     package func isCorrelated(to processID: String) -> Bool {
         correlatedProcessIDs.contains { $0.hasSameBytes(as: processID) }
     }

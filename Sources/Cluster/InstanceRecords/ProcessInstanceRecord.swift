@@ -1,14 +1,14 @@
 public import Identifiers
 public import Records
 
-/// The life of a process instance.
+/// The lifecycle state of a process instance.
 public enum InstanceState: UInt8, NumberedWord {
     case active = 0
     case completed = 1
     case terminated = 2
 }
 
-/// The same as it is stored and shown, where standing still is a state of its own.
+/// The state as it is stored and shown in the API, where suspension is a state of its own.
 public enum ShownInstanceState: UInt8, NumberedWord {
     case active = 0
     case completed = 1
@@ -51,15 +51,15 @@ public struct ProcessInstanceRecord: Hashable, Sendable {
     public var startCorrelationKey: String?
     /// Number of call activities above it.
     public var depth: Int32
-    /// The request that waits for the end, and the variables it wants.
+    /// The request that awaits the instance's result, and the variables to return.
     public var awaitingRequest: RequestID?
     public var awaitedVariables: [String]
-    /// Set when a signal of another instance started it: the root from which the chain of such signals came. The chain
-    /// has one budget, that of this root, so it cannot run away from it.
+    /// Set when a signal of another instance started it: the root instance at the start of that chain of signals. The
+    /// whole chain is charged to that root's budget, so signals cannot be used to escape it.
     public var originKey: Key?
-    /// Since when it stands still; nil while it may go on.
+    /// When it was suspended; nil unless it is suspended.
     public var suspendedAt: GroupTime?
-    /// When it went on with another definition. Flows taken before are those of another layout.
+    /// When it was last migrated. Sequence flows taken before then refer to the previous definition's layout.
     public var migratedAt: GroupTime?
 
     @inlinable public init(
@@ -123,7 +123,7 @@ extension ProcessInstanceRecord: Record {
         where: .isPresent("businessId"),
         servesSearches: true
     )
-    /// Those among which a business id may have to be unique.
+    /// Running root instances, among which a business ID may have to be unique.
     public static let runningBusiness = Index(
         "process_instance_running_business",
         ["businessId"],
@@ -134,7 +134,7 @@ extension ProcessInstanceRecord: Record {
         ["startCorrelationKey"],
         where: .both(.isPresent("startCorrelationKey"), .isOneOf("state", [0, 3]))
     )
-    /// Few have ended and are still here; searches for those need not look at all others.
+    /// Few ended instances remain in the state; this index finds them without a full scan.
     public static let ended = Index("process_instance_ended", ["state"], where: .isOneOf("state", [1, 2]))
 
     public static let table = Table(

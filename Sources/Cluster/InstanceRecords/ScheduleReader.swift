@@ -1,7 +1,7 @@
 package import Identifiers
 package import StateMachine
 
-/// What the engine asks its state beside rows: what is due by group time.
+/// Queries for what is due at a given group time.
 package protocol ScheduleReader: AnyObject {
     /// Timers due at `now`, by due time then key.
     func dueTimers(now: GroupTime, limit: Int) throws -> [Key]
@@ -15,7 +15,7 @@ package protocol ScheduleReader: AnyObject {
     func nextDueTime() throws -> GroupTime?
 }
 
-/// Which continuation there is, without its steps.
+/// Identifies a continuation, without its steps.
 package struct ContinuationPlace: Hashable, Sendable {
     package var key: Key
     package var payerKey: Key

@@ -1,12 +1,12 @@
 package import Identifiers
 package import Records
 
-/// What a group knows of where slots are: one row, and none in a cluster that never had more than one group of
-/// instances.
+/// A group's view of which group owns each slot. It is a single row, absent in a cluster that never had more than one
+/// instance group.
 package struct SlotTableRecord: Hashable, Sendable {
     package var id = SlotTableRecord.only
     package var slots: SlotTable
-    /// Whether this group takes no instances any more.
+    /// Whether this group has stopped accepting new instances.
     package var isRetired = false
 
     package init(_ slots: SlotTable) { self.slots = slots }
@@ -24,9 +24,9 @@ extension SlotTableRecord: Record {
     }
 }
 
-/// How far a group is with giving slots away: one row while it does.
+/// The progress of moving slots to another group. A single row, present only during a move.
 package struct SlotMoveRecord: Hashable, Sendable {
-    /// The tables that are gone through, one after the other. The slots change hands between copying and clearing.
+    /// The tables that are processed, in order. Ownership of the slots changes between copying and clearing.
     package enum Phase: UInt8, NumberedWord {
         case copyingMessages = 0
         case copyingSubscriptions = 1
@@ -44,7 +44,7 @@ package struct SlotMoveRecord: Hashable, Sendable {
     package var id = SlotMoveRecord.only
     package var move: SlotMove
     package var phase = Phase.copyingMessages
-    /// The last row of the phase's table that was looked at.
+    /// The last row processed in the current phase's table.
     package var cursor = Key(0)
     /// The next step follows when the target has acknowledged the transfer with this sequence.
     package var sequence: Int64 = 0
@@ -54,7 +54,7 @@ package struct SlotMoveRecord: Hashable, Sendable {
     /// Whether the slots are still served here.
     package var isCopying: Bool { phase.rawValue <= Phase.copyingDeliveries.rawValue }
 
-    /// Whether the copying has got past a row.
+    /// Whether the copy has already passed a row.
     package func hasPassed(_ key: Key, in wanted: Phase) -> Bool {
         phase == wanted ? key <= cursor : phase.rawValue > wanted.rawValue
     }
@@ -75,7 +75,7 @@ extension SlotMoveRecord: Record {
 }
 
 extension RecordStore {
-    /// Nil where there is one group of instances. A group that has heard of no move goes by the founding.
+    /// Nil if there is only one instance group. A group that knows of no move uses the initial assignment.
     package func slotTable() throws -> SlotTableRecord? {
         if let stored = try rows(SlotTableRecord.self).get(SlotTableRecord.only) { return stored }
         return try clusterLayout().map { SlotTableRecord(SlotTable(founded: $0.counts.founded)) }
@@ -83,8 +83,8 @@ extension RecordStore {
 
     package func slotMove() throws -> SlotMoveRecord? { try rows(SlotMoveRecord.self).get(SlotMoveRecord.only) }
 
-    /// Writes the slots of the groups from 1 to `count` into the new state of one of them, or of the cluster's group,
-    /// and the groups themselves where they have to be known. One group alone is not written down.
+    /// Writes the initial slot table for groups 1 to `count` into the new state of one of them or of the cluster group,
+    /// and the groups' placements where they are needed. Nothing is written for a single group.
     package func foundInstanceGroups(_ count: Int, in group: GroupID) throws {
         guard count > 1, Int(group.rawValue) <= count else { return }
         try rows(SlotTableRecord.self).insert(SlotTableRecord(SlotTable(founded: count)))

@@ -1,9 +1,9 @@
 package import Records
 
 /// A step of an instance that follows from an earlier one. Steps wait in a queue within a command; when a command has
-/// taken too many, the rest is stored and goes on in a later batch.
+/// taken too many, the rest is stored as a continuation and runs in a later batch.
 package enum Step: Hashable, Sendable {
-    /// Enter an element; `flow` is the sequence flow that led there. Both are places in the definition's layout.
+    /// Enter an element; `flow` is the sequence flow that led there. Both are indexes into the definition's layout.
     case enter(element: Int32, flow: Int32?, scope: Key)
     /// Run the rest of an activation whose incident was resolved.
     case activate(Key)
@@ -13,16 +13,16 @@ package enum Step: Hashable, Sendable {
     case terminate(Key)
     /// End everything inside a scope, which then completes.
     case terminateChildren(scope: Key)
-    /// Go on ending what is inside a scope, behind the child with this key.
+    /// Continue terminating a scope's children, after the child with this key.
     case terminateFurther(scope: Key, after: Key)
     /// A child ended: complete or terminate the scope if it was the last.
     case childEnded(scope: Key)
-    /// Something that a kind of event has left for later: what the key names goes on (`ResumableEvent`).
+    /// Continue work that an event kind has deferred for the row with this key (`ResumableEvent`).
     case resume(event: UInt8, Key)
-    /// A called process ended: the call activity goes on.
+    /// A called process ended: continue the call activity.
     case calledInstanceEnded(instance: Key)
 
-    /// The numbers that `resume` may have.
+    /// The valid event numbers for `resume`.
     package static let resumableEvents: Set<UInt8> = [1, 2, 30, 35, 36, 37, 90, 91]
 }
 

@@ -11,7 +11,7 @@ public struct TimerRecord: Hashable, Sendable {
     public var definitionKey: Key
     /// The event to trigger.
     public var elementID: String
-    /// Repetitions that are left after this one; -1 without end, 0 none.
+    /// Repetitions left after this one; -1 means unlimited.
     public var repetitions: Int64
     /// The cycle's text, to find the next due time.
     public var cycle: String?

@@ -5,7 +5,7 @@ package enum UserTaskState: UInt8, NumberedWord {
     case created = 0
     case completed = 1
     case canceled = 2
-    /// Its listeners are being asked.
+    /// In this and the following states, the task waits for its listeners.
     case creating = 3
     case assigning = 4
     case updating = 5

@@ -24,7 +24,7 @@ public struct VariableRecord: Hashable, Sendable {
 }
 
 extension VariableRecord: Record {
-    /// The variables of an instance stand side by side.
+    /// Keeps the variables of an instance adjacent.
     public static let name = Index(
         "variable_name",
         ["processInstanceKey", "scopeKey", "name"],

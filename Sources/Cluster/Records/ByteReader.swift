@@ -14,7 +14,7 @@ public struct ByteReader {
         self.end = bytes.count
     }
 
-    /// Reads a part of the bytes alone.
+    /// Reads only a range of the bytes.
     public init(_ bytes: [UInt8], in range: Range<Int>) {
         precondition(range.upperBound <= bytes.count, "Expected a part of \(bytes.count) bytes, but got \(range)")
         self.bytes = bytes
@@ -29,17 +29,16 @@ public struct ByteReader {
     /// What was read since an earlier `position`.
     package func consumed(since start: Int) -> ArraySlice<UInt8> { bytes[start..<position] }
 
-    /// Passes over these bytes if they come next.
+    /// Skips these bytes if they come next.
     mutating func pass(_ expected: [UInt8]) -> Bool {
         guard bytes[position..<end].starts(with: expected) else { return false }
         position += expected.count
         return true
     }
 
-    /// The next byte, which is not passed.
+    /// The next byte, without consuming it.
     var next: UInt8? { position < end ? bytes[position] : nil }
 
-    /// Passes over bytes.
     public mutating func skip(_ count: Int) throws {
         guard count <= remaining else {
             throw DecodingFailure("Expected \(count) more bytes, but got \(remaining) at byte \(position)")
@@ -118,7 +117,7 @@ public struct ByteReader {
         return text
     }
 
-    /// A text of nothing but ASCII, which needs no closer look.
+    /// The text if it is pure ASCII, which needs no validation.
     private func ascii(_ range: Range<Int>) -> String? {
         bytes.withUnsafeBufferPointer { bytes in
             let text = UnsafeBufferPointer(rebasing: bytes[range])

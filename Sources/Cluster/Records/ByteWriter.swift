@@ -58,7 +58,7 @@ public struct ByteWriter {
     public mutating func write(_ value: Int64?) { write(value) { $0.write($1) } }
     public mutating func write(_ value: Int32?) { write(value) { $0.write($1) } }
 
-    /// Takes back what was written after the first bytes.
+    /// Discards everything after the first `count` bytes.
     mutating func truncate(to count: Int) { bytes.removeLast(bytes.count - count) }
 
     /// Appends bytes without a length.

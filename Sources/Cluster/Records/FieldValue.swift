@@ -7,7 +7,7 @@ public enum ColumnType: String, Hashable, Sendable {
     case blob = "BLOB"
 }
 
-/// Takes the columns of one row, one after the other.
+/// Receives the columns of one row, in order.
 public protocol ColumnWriter {
     mutating func write(integer: Int64) throws
     mutating func write(text: String) throws
@@ -19,23 +19,23 @@ public protocol ColumnWriter {
     mutating func writeNull() throws
 }
 
-/// Gives the columns of one row, one after the other.
+/// Yields the columns of one row, in order.
 public protocol ColumnReader {
     mutating func integer() throws -> Int64
     mutating func text() throws -> String
     mutating func bytes() throws -> [UInt8]
     mutating func list() throws -> [String]
-    /// Whether the next column is null; it is passed if so.
+    /// Whether the next column is null. If so, it is consumed.
     mutating func passNull() -> Bool
     /// An error that names the place of the column that was read last.
     func failure(expected: String, found: String) -> any Error
 }
 
-/// What a field of a record can be: it has a form in the log and one in a table.
+/// The type of a record's field, with one encoding for the log and one for a table.
 public protocol FieldValue: Hashable, Sendable, BinaryCodable {
     static var columnType: ColumnType { get }
     static var isOptional: Bool { get }
-    /// How many bytes the value keeps outside of its record, as far as that matters: for bounds of memory.
+    /// The value's approximate heap allocations in bytes, for memory limits.
     var heldBytes: Int { get }
 
     func write(column: inout some ColumnWriter) throws
@@ -141,7 +141,7 @@ extension Optional: FieldValue where Wrapped: FieldValue {
 
 // MARK: Kinds of values
 
-/// A word of a closed list that is stored as its number.
+/// An enumeration that is stored as its number.
 public protocol NumberedWord: FieldValue, RawRepresentable where RawValue == UInt8 {}
 
 extension NumberedWord {
@@ -159,7 +159,7 @@ extension NumberedWord {
     }
 }
 
-/// A word of a closed list that is stored as it is.
+/// An enumeration that is stored as its name.
 public protocol SpelledWord: FieldValue, RawRepresentable where RawValue == String {}
 
 extension SpelledWord {
@@ -185,7 +185,7 @@ extension SpelledWord {
     }
 }
 
-/// A value that a table keeps in its form of the log.
+/// A value that a table stores in its log encoding.
 public protocol PackedValue: FieldValue {}
 
 extension PackedValue {

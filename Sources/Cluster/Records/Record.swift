@@ -1,6 +1,6 @@
-/// Goes through the fields of a record, to write them, to read them, or to learn what they are.
+/// Visits the fields of a record, to write, read or describe them.
 ///
-/// One list of fields serves all of these, so the order and the names are said once.
+/// One list of fields serves all of these, so the order and the names are declared once.
 public protocol FieldVisitor {
     associatedtype Failure: Error
 
@@ -14,7 +14,7 @@ public protocol FieldVisitor {
     /// Bytes of any kind.
     mutating func blob(_ name: String, _ bytes: inout [UInt8]) throws(Failure)
     mutating func list(_ name: String, _ texts: inout [String]) throws(Failure)
-    /// A list that a table keeps in its form of the log.
+    /// A list that a table stores in its log encoding.
     mutating func packed<Value: BinaryCodable>(_ name: String, _ values: inout [Value]) throws(Failure)
 }
 
@@ -28,9 +28,9 @@ extension FieldVisitor {
     }
 }
 
-/// What is stored and sent as the list of its fields.
+/// A value that is stored and sent as the list of its fields.
 public protocol FieldCoded: BinaryCodable {
-    /// A value whose fields are then read.
+    /// An empty value, into which the fields are decoded.
     static var blank: Self { get }
 
     /// Visits all fields, in the order of their form in the log and, for a record, of the table's columns. The order is
@@ -53,8 +53,8 @@ extension FieldCoded {
 /// What identifies a row of a table: the values of its key's columns.
 public protocol RecordID: Hashable, Sendable {
     func write(columns: inout some ColumnWriter) throws
-    /// A number that differs for ids that are used together, cheaper than a hash value. Tables in memory find rows by
-    /// it, so ids that clients choose keep the default: nobody can make those collide.
+    /// A number that differs for ids that are used together, and is cheaper than a hash. Tables in memory find rows by
+    /// it, so ids that clients choose must keep the default, which nobody can make collide.
     var place: Int { get }
     /// The id of a row that SQLite knows by a row id; nil for ids that are none.
     init?(rowID: Int64)
@@ -65,7 +65,7 @@ extension RecordID {
     public init?(rowID: Int64) { nil }
 }
 
-/// A text that identifies a row: by its bytes, as in the database and for other members.
+/// A text that identifies a row. It is compared by its bytes, as in the database and on other members.
 public struct TextID: RecordID {
     public let text: String
 
@@ -77,21 +77,21 @@ public struct TextID: RecordID {
 }
 
 extension String {
-    /// Whether both are written alike. For `==` an é is the same whether it is one character or an e with an accent;
-    /// databases, digests and documents keep them apart.
+    /// Whether both have the same bytes. `==` treats a precomposed é and an e with a combining accent as equal;
+    /// databases, digests and documents do not.
     public func hasSameBytes(as other: String) -> Bool {
         utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8)
     }
 
-    /// Fits to `hasSameBytes`.
+    /// A hash that is consistent with `hasSameBytes`.
     public func hashBytes(into hasher: inout Hasher) {
         var text = self
         text.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
     }
 }
 
-/// A row of a replicated table, declared once (state.md, section 1): from the declaration come its form in the log, the
-/// table with its indexes, reading and writing of rows, what belongs to the digest, and what moves to the history.
+/// A row of a replicated table. One declaration determines its log encoding, its table and indexes, the reading and
+/// writing of rows, its part in the digest, and whether it moves to the history.
 public protocol Record: Hashable, Sendable, FieldCoded {
     associatedtype ID: RecordID
 
@@ -108,7 +108,7 @@ extension Record {
     }
 }
 
-// MARK: The log's form
+// MARK: Log encoding
 
 extension ByteWriter: FieldVisitor {
     public mutating func field<Value: FieldValue>(_ name: String, _ value: inout Value) { value.write(to: &self) }

@@ -29,7 +29,7 @@ public struct Scan<Element: Record>: Sendable {
     public let prefix: [IndexValue]
     /// Only rows with greater keys; the prefix names all parts then.
     public let after: Element.ID?
-    /// Only rows that have at most this in the part behind the prefix, which holds integers that rise.
+    /// An inclusive upper bound for the part after the prefix, which must hold ascending integers.
     public let through: Int64?
     /// Whether the order is reversed.
     public let isReversed: Bool
@@ -52,16 +52,16 @@ public struct Scan<Element: Record>: Sendable {
     }
 }
 
-/// Rows of replicated tables (state.md, section 1). Every answer shows what was changed before.
+/// The rows of replicated tables. Every read shows all earlier changes.
 ///
-/// Implementations throw only when the storage fails, or when a row to insert is there already. Everything they say is
-/// in a fixed order.
+/// Implementations throw only when the storage fails, or when a row to insert already exists. All results are in a
+/// fixed order.
 public protocol RecordStore: AnyObject {
     func row<Element: Record>(_ type: Element.Type, _ id: Element.ID) throws -> Element?
     func insert<Element: Record>(_ row: Element) throws
-    /// Changes a row, which keeps its key; nothing is written if it is the same then. The change sees the row alone.
+    /// Changes a row, which keeps its key. Nothing is written if it stays the same. `change` must access only the row.
     ///
-    /// - Returns: whether the row is there.
+    /// - Returns: whether the row exists.
     func update<Element: Record>(_ type: Element.Type, _ id: Element.ID, _ change: (inout Element) -> Void) throws
         -> Bool
     /// Removes a row if it is there.
@@ -89,9 +89,9 @@ public struct Rows<Element: Record> {
         if try !self.update(row.id, { $0 = row }) { try self.store.insert(row) }
     }
 
-    /// Changes a row; nothing happens if it is not there, for it may have left the state with what it belongs to.
+    /// Changes a row. A missing row is ignored, since it may have left the state with its owner.
     ///
-    /// - Returns: whether it is there.
+    /// - Returns: whether it exists.
     @discardableResult
     public func update(_ id: Element.ID, _ change: (inout Element) -> Void) throws -> Bool {
         try self.store.update(Element.self, id, change)

@@ -1,19 +1,20 @@
-/// A replicated table beside its columns, which follow from the record's fields. There is one for each kind of record.
+/// The declaration of a replicated table, apart from its columns, which follow from the record's fields. There is one
+/// for each record type.
 public final class Table: Sendable {
-    /// With whom its rows go.
+    /// The entity whose end removes the table's rows.
     public enum Owner: Hashable, Sendable {
-        /// Rows go by events alone.
+        /// Only events remove rows.
         case none
         /// When an ended process instance moves to the history, its rows move along: those with its key in this column.
         case processInstance(column: String)
-        /// Rows hang on an element instance, by this column, and should have gone when it ended. What is left goes with
-        /// the process instance, and into no history.
+        /// Rows belong to the element instance in this column, and should be deleted when it ends. Leftovers are
+        /// deleted with the process instance, and are not archived.
         case elementInstance(column: String)
 
         public var isInstance: Bool { if case .processInstance = self { true } else { false } }
     }
 
-    /// Stands for the table in the digest; stays for ever, and is not used again when the table is gone.
+    /// Identifies the table in the digest. It never changes, and is not reused.
     public let number: UInt64
     public let name: String
     /// The columns of the key. A key that is one integer is the row id, so that keys that grow only append.
@@ -75,8 +76,8 @@ public struct Index: Hashable, Sendable {
     public let condition: Condition?
     /// Whether searches need it, so that the history has it too.
     public let servesSearches: Bool
-    /// How many of the first parts hold keys of what was there before the row: none is greater than the row's own key.
-    /// Whoever looks for what belongs to something new need not look among stored rows.
+    /// How many leading parts hold keys that are older than the row, so none is greater than the row's own key. A scan
+    /// for the rows of something new can then skip the saved rows.
     public let olderParts: Int
 
     public init(

@@ -1,7 +1,7 @@
 // How encodings grow without breaking what earlier releases wrote (docs/internals/compatibility.md).
 
-/// Comes before a form that has added fields, followed by its feature level. It is a zero in four bytes of LEB128,
-/// which `ByteWriter` never writes, so no form without added fields begins with it.
+/// Precedes a form that has added fields, followed by its feature level. It is a zero in four bytes of LEB128, which
+/// `ByteWriter` never writes, so no form without added fields begins with it.
 private let levelMark: [UInt8] = [0x80, 0x80, 0x80, 0x00]
 /// Comes before the number of a kind that does not fit the single byte of earlier releases.
 private let wideKindMark: UInt8 = 255
@@ -51,7 +51,7 @@ extension ByteReader {
         return try body(&self)
     }
 
-    /// Begins to read what `writeVersioned` wrote, where that is not inside another form.
+    /// Starts reading what `writeVersioned` wrote, where that is not inside another form.
     public mutating func readLevel() throws {
         level = 1
         guard next == 0x80, pass(levelMark) else { return }

@@ -1,6 +1,6 @@
 package import Records
 
-/// The modules of a server, and what they declare, by number. What is stored or sent by number is read here.
+/// A server's modules and their declarations, by number. Decodes everything that is stored or sent by number.
 package final class Catalogue: Sendable {
     package let modules: [Module]
     package let records: [any Record.Type]
@@ -8,15 +8,15 @@ package final class Catalogue: Sendable {
     package let metrics: [EventMetric]
     /// In the order of their levels.
     package let migrations: [Migration]
-    /// The level of the newest declaration: what this program supports.
+    /// The level of the newest declaration, which is the highest that this binary supports.
     package let featureLevel: FeatureLevel
-    /// By their numbers, with nil for numbers that mean nothing.
+    /// Indexed by number, with nil for unassigned numbers.
     private let events: [(any EventKind.Type)?]
     private let commands: [(any CommandKind.Type)?]
     private let internalCommands: [(any InternalCommandKind.Type)?]
     private let answers: [(any AnswerKind.Type)?]
 
-    /// - Precondition: numbers are given once, and those of events lie in the ranges of their modules.
+    /// - Precondition: numbers are unique, and those of events lie in the ranges of their modules.
     package init(_ modules: [Module]) {
         let modules = [.common] + modules
         self.modules = modules
@@ -123,7 +123,7 @@ package final class Catalogue: Sendable {
         }
     }
 
-    /// What another node or group sends.
+    /// Decodes a command from another node or group.
     package func internalCommand(from reader: inout ByteReader) throws -> InternalCommand {
         try reader.readVersioned { reader in
             let what = "command between groups"

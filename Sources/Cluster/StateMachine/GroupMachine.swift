@@ -1,11 +1,11 @@
 package import Identifiers
 import Records
 
-/// The state machine of one group: executes a command on the state, events come out. It is put together from the
-/// modules of a catalogue and knows none of them. No clock, no randomness, no I/O: time is an argument, keys come from
-/// a replicated counter, state is behind a protocol.
+/// The state machine of one group: executes a command on the state and returns events. It is assembled from a
+/// catalogue's modules, and knows none of them. It has no clock, randomness or I/O: time is an argument, keys come from
+/// a replicated counter, and the state is behind a protocol.
 ///
-/// Confined to one thread; beside what its modules remember it keeps what is quarantined.
+/// Confined to one thread. Besides its modules' caches, it caches the quarantines.
 package final class GroupMachine {
     /// Decides what concerns the cluster as a whole.
     package static let clusterGroup = GroupID.cluster
@@ -14,16 +14,16 @@ package final class GroupMachine {
     package let catalogue: Catalogue
     private let runtimes: [any ModuleRuntime]
     private let observer: (any EventObserver)?
-    /// What must not be executed, by subject.
+    /// The quarantined items, by subject.
     private var quarantined: [TextID: QuarantineRecord] = [:]
-    /// What all members of the cluster support, as the state says it.
+    /// The feature level stored in the state, which all members support.
     private var featureLevel = FeatureLevel.first
     /// Units of work that the last input took (`ProcessingResult.work`), also if it was refused.
     package private(set) var lastWork = 0
     /// Whether the last input changed any of this.
     private var hasNewNotice = false
 
-    /// - Parameter runtimes: the modules at work, where they have something to do beside their events and commands.
+    /// - Parameter runtimes: the runtimes of the modules that have one.
     package init(group: GroupID, catalogue: Catalogue, runtimes: [any ModuleRuntime]) {
         self.group = group
         self.catalogue = catalogue
@@ -31,9 +31,9 @@ package final class GroupMachine {
         observer = runtimes.compactMap { $0 as? any EventObserver }.first
     }
 
-    // MARK: Memory
+    // MARK: Caches
 
-    /// Forgets what may have come from a transaction that was rolled back, and reads again what is kept in memory.
+    /// Reloads all caches from the state, dropping anything left by a rolled-back transaction.
     package func reload(from state: any GroupState) throws {
         for runtime in runtimes { try runtime.reload(from: state) }
         featureLevel = try featureLevel(of: state)
@@ -41,7 +41,7 @@ package final class GroupMachine {
         hasNewNotice = false
     }
 
-    /// Forgets what a command that was rolled back may have left in memory. Cheap when it left nothing.
+    /// Reloads the caches if a rolled-back command may have changed them. Cheap otherwise.
     package func forgetUncommitted(from state: any GroupState) throws {
         if hasNewNotice || runtimes.contains(where: { $0.hasUncommitted }) { try reload(from: state) }
     }
@@ -59,7 +59,7 @@ package final class GroupMachine {
         return level
     }
 
-    /// What raises the feature level.
+    /// The command that raises the feature level.
     package func raise(to level: FeatureLevel) -> InternalCommand? {
         runtimes.lazy.compactMap { $0.raise(to: level) }.first
     }
@@ -79,9 +79,9 @@ package final class GroupMachine {
 
     /// Executes one input. The events of the result are applied to the state already.
     ///
-    /// - Parameter keyCounter: the last counter given out; advanced.
-    /// - Throws: `Rejection` for what the caller got wrong, `ExecutionFault` for a fault of ours, or what the storage
-    ///   throws. The caller then rolls the state back to where it was before.
+    /// - Parameter keyCounter: the last counter issued, which is advanced.
+    /// - Throws: `Rejection` for the caller's mistakes, `ExecutionFault` for an internal error, or a storage error. The
+    ///   caller then rolls the state back to where it was before.
     package func process(
         _ input: MachineInput,
         state: any GroupState,
@@ -132,7 +132,7 @@ package final class GroupMachine {
         return result
     }
 
-    /// Says in the log who wanted what a command did. What changes nothing is not in the log, nor is who wanted it.
+    /// Records in the log who requested a command. A command that changes nothing is not logged, nor is its requester.
     private func attribute(_ transaction: Transaction, to command: Command) throws {
         guard let subject = command.requester.subject, !transaction.events.isEmpty else { return }
         try transaction.emit(
@@ -159,9 +159,9 @@ package final class GroupMachine {
         )
     }
 
-    /// Whether a request was executed before, and what it came to: found again from its receipt and the state.
+    /// Whether a request was executed before, and its outcome, rebuilt from its receipt and the state.
     ///
-    /// - Throws: a rejection if the request's id came with another command before, or for what it came to.
+    /// - Throws: a rejection if the request's id was used for another command, or if that was its outcome.
     package func repetition(of request: RequestedCommand, state: any GroupState, now: GroupTime) throws -> Repetition {
         guard request.id.lane != .local else { return .none }
         if case .gateway(let gateway, let sequence) = request.id, try state.lowestOpenSubmission(gateway) > sequence {
@@ -179,7 +179,7 @@ package final class GroupMachine {
             do {
                 try request.command.content.authorize(access, in: state)
             } catch let rejection as Rejection where rejection.code == .notFound {
-                // What the request was about may have gone because of it.
+                // The request itself may have removed its target.
             }
         }
         let transaction = transaction(on: state, now: now, keyCounter: 0)
@@ -188,7 +188,7 @@ package final class GroupMachine {
         return try request.command.content.repetition(known.receipt, in: transaction)
     }
 
-    // MARK: What happens by itself
+    // MARK: Background work
 
     /// What is due at `now`, at most `limit` of each kind.
     package func due(
@@ -205,29 +205,29 @@ package final class GroupMachine {
         try runtimes.compactMap { try $0.nextDueTime(state) }.min()
     }
 
-    /// Chains that go on, by key, at most `limit`, with keys greater than `after`.
+    /// Up to `limit` stored continuations with keys greater than `after`, by key.
     package func continuations(_ state: any GroupState, after: Key, limit: Int) throws -> [Continuation] {
         let found = try runtimes.map { try $0.continuations(state, after: after, limit: limit) }.filter { !$0.isEmpty }
         guard found.count > 1 else { return found.first ?? [] }
         return Array(found.joined().sorted { $0.key < $1.key }.prefix(limit))
     }
 
-    /// What is for other groups and was not acknowledged.
+    /// The unacknowledged transfers to other groups.
     package func outgoing(_ state: any GroupState, limit: Int) throws -> [(command: InternalCommand, to: GroupID)] {
         try runtimes.flatMap { try $0.outgoing(state, group: group, limit: limit) }
     }
 
-    /// Whether a chain makes work faster than others take it.
+    /// Whether a continuation creates work faster than workers take it.
     package func isAhead(_ continuation: Continuation, in state: any GroupState) throws -> Bool {
         try runtimes.contains { try $0.isAhead(continuation, in: state) }
     }
 
-    /// Whether all that is still to be done for a payer ends it.
+    /// Whether all remaining work of a payer only serves to end it.
     package func isEnding(_ payer: Payer, in state: any GroupState) throws -> Bool {
         try runtimes.contains { try $0.isEnding(payer, in: state) }
     }
 
-    /// What stops a payer that has used up its whole budget; nil for one that cannot be stopped, or is.
+    /// The command that stops a payer whose budget is exhausted; nil if it cannot be stopped, or already is.
     package func stop(_ payer: Payer, after units: Int64, in state: any GroupState) throws -> InternalCommand? {
         for runtime in runtimes {
             if let command = try runtime.stop(payer, after: units, in: state) { return command }
@@ -237,7 +237,7 @@ package final class GroupMachine {
 
     // MARK: Quarantine
 
-    /// What keeps from being executed again what a mark names; nil when that is gone, or put aside already.
+    /// The command that quarantines a mark's item; nil if that is gone or already quarantined.
     package func quarantine(
         _ mark: ExecutionMark,
         reason: String,
@@ -252,12 +252,12 @@ package final class GroupMachine {
         return InternalCommand(PutAside(culprit: mark, reason: reason))
     }
 
-    /// Whose budget begins anew when a quarantine is lifted.
+    /// The payer whose budget is reset when a quarantine is lifted.
     package func payer(ofSubject subject: String) -> Payer? {
         runtimes.lazy.compactMap { $0.payer(ofSubject: subject) }.first
     }
 
-    /// Whether some upkeep ended processes, so that it is left out.
+    /// Whether a housekeeping task is quarantined, and must be skipped.
     package func isLeftOut(_ mark: ExecutionMark) -> Bool {
         !quarantined.isEmpty && mark.kind == .upkeep && quarantined[TextID(Quarantine.subject(ofUpkeep: mark))] != nil
     }

@@ -2,7 +2,7 @@ package import Identifiers
 
 /// A client's command with the request it belongs to.
 package struct RequestedCommand: Hashable, Sendable {
-    /// Names the request, for its answer and across repetitions.
+    /// Identifies the request, for its response and across retries.
     package var id: RequestID
     package var command: Command
 
@@ -18,11 +18,11 @@ package enum MachineInput: Hashable, Sendable {
     case scheduled(InternalCommand)
 }
 
-/// What is to happen outside once the events are committed.
+/// A side effect to perform once the events are committed.
 package enum Effect: Hashable, Sendable {
     /// A request that waited gets its answer.
     case answer(RequestID, Answer)
-    /// There is one more of this for those who wait for it.
+    /// One more item is available for the requests that wait for this topic.
     case available(Topic)
     /// There is something new for other groups (`ModuleRuntime.outgoing`).
     case outgoing
@@ -30,9 +30,9 @@ package enum Effect: Hashable, Sendable {
     case forward(InternalCommand, to: GroupID)
 }
 
-/// Whose budget pays for what happens by itself.
+/// The owner of the budget that pays for background work.
 public struct Payer: Hashable, Sendable {
-    /// Tells the payers of a module apart that have the same key.
+    /// Distinguishes a module's payers that have the same key.
     package var kind: UInt8
     package var key: Key
 
@@ -42,30 +42,30 @@ public struct Payer: Hashable, Sendable {
     }
 }
 
-/// What came of one input.
+/// The result of one input.
 package struct ProcessingResult: Hashable, Sendable {
     package var events: [Event]
     package var effects: [Effect]
     /// Nil when there is nobody to answer or the answer comes later.
     package var answer: Answer?
-    /// Whether the answer only says that there is nothing: the request may wait for its topics.
+    /// Whether the command found nothing, so that the request may wait for its topics.
     package var isEmptyHanded = false
     /// Units of work that were done, at least one.
     package var work = 1
     /// Whose budget pays for it; nil for a client's command.
     package var payer: Payer?
-    /// Whether the payer's budget is spared. It is background work all the same.
+    /// Whether the payer is not charged. It still counts as background work.
     package var isFree = false
-    /// What budgets have to allow for work that has begun.
+    /// Budget allowances for work that has started.
     package var allowances: [WorkAllowance] = []
     /// The instance whose end the request waits for.
     package var awaitedInstance: Key?
 }
 
-/// Work that a payer has begun, which is known to end: it is no sign of a run-away.
+/// Extra budget for work that is known to end, and is therefore no sign of a runaway instance.
 package struct WorkAllowance: Hashable, Sendable {
     package var payer: Payer
-    /// Units that it takes at most.
+    /// The most units that it takes.
     package var units: Int64
 
     package init(payer: Payer, units: Int64) {
@@ -74,14 +74,14 @@ package struct WorkAllowance: Hashable, Sendable {
     }
 }
 
-/// What a request is, as far as its receipt tells.
+/// The status of a possibly repeated request, according to its receipt.
 package enum Repetition: Hashable, Sendable {
-    /// It was never executed, or nothing that it did stands any more: it is to be executed.
+    /// It was never executed, or none of its effects still hold, so it must be executed.
     case none
-    /// It was executed, and this is what it came to.
+    /// It was executed, with this result.
     case answered(Answer)
-    /// It was executed, and is answered when what it began has ended: an instance, or its way to another group.
+    /// It was executed, and is answered when what it started has finished: an instance, or a transfer to another group.
     case pending(awaitedInstance: Key?)
-    /// Its gateway gave it up before it came: nobody waits for it.
+    /// Its gateway had abandoned it before it arrived, so nobody waits for it.
     case closed
 }

@@ -1,13 +1,13 @@
 package import Identifiers
 package import Records
 
-/// What a module brings to the state machine of a group: a row of the catalogue.
+/// A module's declarations for a group's state machine: one entry of the catalogue.
 package struct Module: Sendable {
     package let name: String
-    /// Kinds of events that are the module's, for ever.
+    /// The range of event numbers that is permanently reserved for the module.
     package let eventNumbers: ClosedRange<UInt64>
     package let records: [any Record.Type]
-    /// What of them can be searched.
+    /// The searchable views of its records.
     package let views: [View]
     package let events: [any EventKind.Type]
     package let commands: [any CommandKind.Type]
@@ -52,7 +52,7 @@ package struct Module: Sendable {
         self.runtime = runtime
     }
 
-    /// What every machine has: receipts of requests, what is put aside, and who its members are.
+    /// The module that every machine has: receipts, quarantines and the membership.
     static let common = Module(
         "common",
         eventNumbers: 210...239,
@@ -68,37 +68,37 @@ package struct Module: Sendable {
     )
 }
 
-/// A module at work in one group, on the thread of the group. It may keep what it has read from the state; what it says
-/// depends on nothing else. Everything has a default, for most modules need none of it.
+/// A module's runtime in one group, on the group's thread. It may cache what it has read from the state; its results
+/// must depend on nothing else. Every method has a default, since most modules need none of them.
 package protocol ModuleRuntime: AnyObject {
-    // MARK: Memory
+    // MARK: Caches
 
     /// An input is about to be executed.
     func begin()
-    /// Whether the last input may have left something in memory that a rollback makes wrong.
+    /// Whether the last input may have changed a cache, which a rollback would make wrong.
     var hasUncommitted: Bool { get }
-    /// Forgets what may have come from a transaction that was rolled back, and reads again what is kept in memory.
+    /// Reloads all caches from the state, dropping anything left by a rolled-back transaction.
     func reload(from state: any GroupState) throws
 
     // MARK: Feature level
 
     /// The feature level that the state has; nil for a module that does not keep it, and before it was ever raised.
     func featureLevel(_ state: any GroupState) throws -> FeatureLevel?
-    /// What raises the feature level; nil for a module that does not keep it.
+    /// The command that raises the feature level; nil for a module that does not keep it.
     func raise(to level: FeatureLevel) -> InternalCommand?
 
-    // MARK: What happens by itself
+    // MARK: Background work
 
-    /// What is due at `now`, at most `limit` of each kind, the earliest first.
+    /// The commands due at `now`, at most `limit` of each kind, earliest first.
     ///
-    /// - Parameter endsLeases: whether what was lent to clients may be taken back. A new leader gives them time first,
-    ///   for they could reach nobody meanwhile.
+    /// - Parameter endsLeases: whether clients' expired leases may be ended. A new leader first gives them a grace
+    ///   period, since they could reach no leader meanwhile.
     func due(_ state: any GroupState, now: GroupTime, limit: Int, endsLeases: Bool) throws -> [InternalCommand]
-    /// When something is due next, chains that go on included: these are due at once. Nil when nothing is.
+    /// When something is due next; continuations are due at once. Nil if nothing is.
     func nextDueTime(_ state: any GroupState) throws -> GroupTime?
-    /// Chains that were cut and go on, by key, at most `limit`, with keys greater than `after`.
+    /// Up to `limit` stored continuations with keys greater than `after`, by key.
     func continuations(_ state: any GroupState, after: Key, limit: Int) throws -> [Continuation]
-    /// What is for other groups and was not acknowledged, at most `limit` for each: sent again and again.
+    /// The unacknowledged transfers to other groups, at most `limit` for each. They are resent until acknowledged.
     func outgoing(
         _ state: any GroupState,
         group: GroupID,
@@ -107,27 +107,26 @@ package protocol ModuleRuntime: AnyObject {
 
     // MARK: Budgets
 
-    /// Whether a chain makes work faster than others take it. It then goes on slowly; what it does stays the same.
+    /// Whether a continuation creates work faster than workers take it. It is then slowed down, with the same results.
     func isAhead(_ continuation: Continuation, in state: any GroupState) throws -> Bool
-    /// Whether all that is still to be done for a payer ends it: then no budget holds it back.
+    /// Whether all remaining work of a payer only serves to end it. No budget holds it back then.
     func isEnding(_ payer: Payer, in state: any GroupState) throws -> Bool
-    /// What stops a payer that has used up its whole budget; nil for one that cannot be stopped, or is.
+    /// The command that stops a payer whose budget is exhausted; nil if it cannot be stopped, or already is.
     func stop(_ payer: Payer, after units: Int64, in state: any GroupState) throws -> InternalCommand?
 
     // MARK: Quarantine
 
     /// Whether marks of this kind are the module's.
     func knows(_ kind: ExecutionMark.Kind) -> Bool
-    /// What keeps from being executed again what a mark of the module names; nil when that is gone, or put aside
-    /// already.
+    /// The command that quarantines the item of one of the module's marks; nil if that is gone or already quarantined.
     func quarantine(_ mark: ExecutionMark, reason: String, in state: any GroupState) throws -> InternalCommand?
-    /// What people can do about something that is put aside, beside lifting it; nil for subjects of others.
+    /// What an operator can do about a quarantined item besides lifting it; nil for other modules' subjects.
     func remedy(for record: QuarantineRecord) -> String?
-    /// Whose budget begins anew when a quarantine is lifted.
+    /// The payer whose budget is reset when a quarantine is lifted.
     func payer(ofSubject subject: String) -> Payer?
 }
 
-/// A chain that was too long for one command and goes on.
+/// The rest of a chain of steps that was too long for one command.
 package struct Continuation: Hashable, Sendable {
     package var key: Key
     package var payer: Payer

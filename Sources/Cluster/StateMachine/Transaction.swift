@@ -9,36 +9,36 @@ package final class Transaction {
     package let state: any GroupState
     package let group: GroupID
     package let now: GroupTime
-    /// What all members of the cluster support.
+    /// The feature level that all members support.
     package internal(set) var featureLevel: FeatureLevel
-    /// What this program supports.
+    /// The feature level that this binary supports.
     private let supportedLevel: FeatureLevel
     package private(set) var keyCounter: Int64
     package private(set) var events: [Event] = []
-    /// What the events say that concerns the machine as a whole.
+    /// The events' notices for the machine.
     private(set) var notices: [MachineNotice] = []
     package private(set) var effects: [Effect] = []
-    /// What must not be executed, by subject.
+    /// The quarantined items, by subject.
     package var quarantined: [TextID: QuarantineRecord]
-    /// Units of work that were done: steps of whatever the command sets going, at least one.
+    /// The units of work done: the steps that the command has triggered, and at least one.
     package var work = 1
-    /// Whose budget pays for what is due by itself; nil for a client's command.
+    /// Whose budget pays for background work; nil for a client's command.
     package var payer: Payer?
-    /// Whether the payer's budget is spared, because the work has used up something that a client sent.
+    /// Whether the payer is not charged, because the work has consumed something that a client sent.
     package var isFree = false
-    /// What budgets have to allow for work that has begun.
+    /// Budget allowances for work that has started.
     package var allowances: [WorkAllowance] = []
     /// Who asked for it, where that is known.
     package var subject: String?
     /// What they may do; nil where nothing is checked. For commands whose effect depends on it.
     package var access: Access?
-    /// The request that is executed or repeated; nil for what happens by itself.
+    /// The request being executed or repeated; nil for background work.
     package var request: RequestID?
-    /// What is kept of the request, where its answer does not say it: because that comes later, or by itself.
+    /// The request's receipt, if it does not follow from the answer, for example because that comes later.
     package var receipt: Receipt?
     /// The instance whose end the request waits for.
     package var awaitedInstance: Key?
-    /// Whether the answer says that there is nothing of the command's topics.
+    /// Whether the command found nothing for its topics.
     package var isEmptyHanded = false
 
     init(
@@ -73,7 +73,7 @@ package final class Transaction {
     package func emit<Kind: EventKind>(_ event: Kind) throws {
         if featureLevel < supportedLevel { try require(FeatureLevel(neededBy: event)) }
         try require(Kind.since)
-        // Most commands have several: the list would grow again and again.
+        // Most commands emit several events, so avoid growing the list repeatedly.
         if events.isEmpty { events.reserveCapacity(16) }
         let boxed = Event(event)
         try observer?.willApply(boxed, in: self)
@@ -89,9 +89,9 @@ package final class Transaction {
 
     package func release(_ effect: Effect) { effects.append(effect) }
 
-    /// A module at work in this group.
+    /// A module's runtime in this group.
     ///
-    /// - Throws: `ExecutionFault` if it is not there.
+    /// - Throws: `ExecutionFault` if there is none.
     package func runtime<Runtime: ModuleRuntime>(_ type: Runtime.Type) throws -> Runtime {
         for runtime in runtimes {
             if let found = runtime as? Runtime { return found }

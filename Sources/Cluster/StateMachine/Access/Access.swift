@@ -1,19 +1,19 @@
 package import Records
 
-/// What somebody who has logged in may do. The node that takes a request works it out; it travels with a command, and
-/// the group checks it against its state (`docs/internals/security.md`).
+/// An authenticated caller's permissions. The node that accepts a request computes them; they travel with the command,
+/// and the group checks them against its state (`docs/internals/security.md`).
 package final class Access: Sendable {
-    /// As a resource id: all of them.
+    /// The wildcard resource id.
     package static let everything = "*"
 
-    /// Who it is: a user's name, `client:ID` or `oidc:NAME`.
+    /// A user's name, `client:ID` or `oidc:NAME`.
     package let subject: String
     /// May do everything, in every tenant.
     package let isAdministrator: Bool
     /// The ids of the resources that each permission is granted for.
     package let grants: [Permission: [String]]
     package let tenants: [String]
-    /// Whether tenants are kept apart, so that what others did outside of any tenant is hidden too.
+    /// Whether tenants are isolated, so that what others did outside of any tenant is hidden too.
     package let isConfined: Bool
     /// The name by which user tasks know this person; nil for a program.
     package let userName: String?

@@ -1,4 +1,4 @@
-/// One thing that may be done to resources of one type, in the words of the API.
+/// An action on resources of one type, as the API names it.
 package struct Permission: Hashable, Sendable, CustomStringConvertible {
     /// Such as `PROCESS_DEFINITION`.
     package let resourceType: String

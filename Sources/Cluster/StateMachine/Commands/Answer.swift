@@ -1,14 +1,14 @@
 package import Records
 
-/// What a client is told about a command that was carried out and committed.
+/// The result of a command that was executed and committed.
 package enum Answer: Sendable {
-    /// Nothing to say but that it is done.
+    /// Success, without further content.
     case done
-    /// Something new.
+    /// Something was created.
     case made(key: Key, tenantID: String)
-    /// Refused: nothing changed.
+    /// Rejected: nothing changed.
     case rejected(Rejection)
-    /// What the module of the command has to say.
+    /// A result declared by the command's module.
     case content(any AnswerKind)
 
     /// The content, if it is of this kind.
@@ -17,14 +17,13 @@ package enum Answer: Sendable {
     }
 }
 
-/// What commands of a module answer beyond `Answer`'s own words.
+/// A module's own kind of result, beyond the cases of `Answer`.
 package protocol AnswerKind: Hashable, Sendable, BinaryCodable {
-    /// Given once and never again: answers travel between nodes of different versions. 0, 4 and 6 are those of
-    /// `Answer`.
+    /// Never reused, because answers travel between nodes of different versions. 0, 4 and 6 belong to `Answer`.
     static var number: UInt16 { get }
-    /// What is kept of it for repetitions of the request; nil for one that made nothing.
+    /// What is stored for retries of the request; nil if it created nothing.
     var receipt: Receipt? { get }
-    /// Takes back what it hands out, should nobody receive it.
+    /// The commands that release what it hands out, if nobody receives it.
     var takingBack: [InternalCommand] { get }
 }
 
@@ -37,7 +36,7 @@ extension Answer {
     static let madeNumber: UInt16 = 4
     static let rejectedNumber: UInt16 = 6
 
-    /// What is kept of an answer; nil for one that made nothing.
+    /// What is stored for retries; nil if the command created nothing.
     package var receipt: Receipt? {
         switch self {
         case .done: .done
@@ -47,12 +46,12 @@ extension Answer {
         }
     }
 
-    /// Takes back what it hands out, should nobody receive it.
+    /// The commands that release what it hands out, if nobody receives it.
     package var takingBack: [InternalCommand] {
         if case .content(let content) = self { content.takingBack } else { [] }
     }
 
-    /// With its number before it. `Catalogue` reads it.
+    /// Writes the answer, prefixed by its number. `Catalogue` reads it.
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .done: writer.write(kind: Answer.doneNumber)

@@ -1,12 +1,12 @@
 package import Identifiers
 package import Records
 
-/// A command of any kind, as it travels between nodes: with its number and who asks for it before it. `Catalogue` reads
-/// it.
+/// A command of any kind with its requester. Between nodes it is prefixed by its number and the requester; `Catalogue`
+/// reads it.
 package struct Command: Sendable {
     package let content: any CommandKind
     package var requester: Requester
-    /// What `CommandHash` says of it, where that is known without encoding it.
+    /// Its `CommandHash`, if that is known without encoding it.
     fileprivate var knownHash: Int64?
 
     package init(_ content: any CommandKind, by requester: Requester = Requester()) {
@@ -14,7 +14,7 @@ package struct Command: Sendable {
         self.requester = requester
     }
 
-    /// A command that was read from `encoded`. Its sender wrote that, so the hash is the one it has there.
+    /// A command that was decoded from `encoded`. Hashing those bytes gives the same hash as on its sender.
     init(_ content: any CommandKind, by requester: Requester, encoded: ArraySlice<UInt8>) {
         self.init(content, by: requester)
         var head = ByteWriter(reserving: 4)
@@ -22,7 +22,7 @@ package struct Command: Sendable {
         knownHash = StableHash.extending(StableHash.of(head.bytes), by: encoded)
     }
 
-    /// Keeps the hash of a command that is marked by it: its receipt needs it a second time.
+    /// Caches the hash if the crash mark uses it, since the receipt needs it again.
     package mutating func keepHashIfMarked() {
         if knownHash == nil, case .command = content.culprit { knownHash = CommandHash.of(self) }
     }
@@ -70,7 +70,7 @@ extension Command: CustomStringConvertible {
     package var description: String { "\(content)" }
 }
 
-/// A hash of a command that is the same on every node and after a restart, and whoever asks for it.
+/// A hash of a command that is the same on every node and after a restart, and independent of its requester.
 package enum CommandHash {
     /// In a receipt that was imported from a release with other hashes. It matches every command.
     package static let unknown: Int64 = 0

@@ -1,12 +1,12 @@
 package import Identifiers
 package import Records
 
-/// What a client may ask for. Syntax is checked before; everything that needs state is checked when it is executed. A
-/// kind of command is one declaration: its number, its fields, where it goes and for whom, and what it does.
+/// A kind of client command. Its syntax is checked beforehand; everything that needs state is checked when it is
+/// executed. One declaration gives its number, fields, routing, authorization and effect.
 package protocol CommandKind: Hashable, Sendable, BinaryCodable {
-    /// Given once and never again: commands travel between nodes of different versions.
+    /// Never reused, because commands travel between nodes of different versions.
     static var number: UInt16 { get }
-    /// How messages to clients call it.
+    /// Its name in messages to clients.
     static var name: String { get }
     /// The feature level that the cluster must have before it is sent or executed.
     static var since: FeatureLevel { get }
@@ -15,56 +15,55 @@ package protocol CommandKind: Hashable, Sendable, BinaryCodable {
     var group: GroupID { get }
     /// The group that executes it, where instances are in several.
     var place: CommandPlace { get }
-    /// The tenant within which a client's key names the request. What is named by its key says nothing of its tenant.
+    /// The tenant that scopes its idempotency key. A command that names its target by key does not know its tenant.
     var tenantID: String { get }
-    /// Among which requests a gateway numbers it.
+    /// The lane in which a gateway numbers it.
     var lane: RequestLane { get }
-    /// What is at fault should executing it end the process.
+    /// What is blamed if executing it crashes the process.
     var culprit: Culprit { get }
-    /// Under which subject it is kept from being executed once it has ended processes; nil where that goes by what it
-    /// is about.
+    /// The subject under which it is quarantined after crashes; nil to use that of its target.
     var quarantineSubject: String? { get }
-    /// Bytes that it brings along, its small parts apart.
+    /// The size of its payload, ignoring small fields.
     var byteCount: Int { get }
     /// Why it is too large to be executed at all; nil when it is not.
     var sizeRefusal: Rejection? { get }
-    /// What it may wait for when it comes away empty-handed.
+    /// The topics that it may wait for if it finds nothing.
     var topics: [Topic] { get }
-    /// What a caller is told who does not wait any more, for a command that hands out nothing then; nil for others.
+    /// The empty response of a long poll, for a caller that has stopped waiting; nil for other commands.
     var emptyAnswer: Answer? { get }
     /// For a watch, the node that has sent it; nil for other commands.
     var watcher: NodeID? { get }
 
-    /// For a command that hands something out, its *watch*: a command that takes nothing, and comes away empty-handed
-    /// exactly when this one would. A node sends it for all who wait there for the same.
+    /// For a command that hands something out, its *watch*: a command that takes nothing, and finds nothing exactly
+    /// when this one would. A node sends one for all its callers that wait for the same thing.
     func watch(for requester: Requester, by node: NodeID) -> Command?
 
     /// Whether an answer hands out as much as was asked for, so that there may be more.
     func isFilled(by answer: Answer) -> Bool
 
-    /// Checks that somebody who has logged in may do this. A kind that says nothing is refused to everybody.
+    /// Checks that an authenticated caller may do this. A kind that does not implement it is refused to everybody.
     ///
-    /// - Throws: a rejection: `forbidden`, or `notFound` for what is not there or belongs to another tenant.
+    /// - Throws: a rejection: `forbidden`, or `notFound` for a target that is missing or belongs to another tenant.
     func authorize(_ access: Access, in state: any GroupState) throws
 
-    /// - Returns: nil when the answer comes later.
-    /// - Throws: `Rejection` for what the caller got wrong; everything is undone then.
+    /// - Returns: nil if the answer comes later.
+    /// - Throws: `Rejection` for the caller's mistakes; everything is rolled back then.
     func execute(in transaction: Transaction, as request: RequestID) throws -> Answer?
 
-    /// What a request with this receipt came to, as the state shows it now.
+    /// Rebuilds the outcome of an earlier request from its receipt and the current state.
     ///
-    /// - Throws: a rejection, if it came to one.
+    /// - Throws: a rejection, if that was the outcome.
     func repetition(_ receipt: Receipt, in transaction: Transaction) throws -> Repetition
 }
 
-/// What is at fault when a command ends the process.
+/// What is blamed when a command crashes the process.
 package enum Culprit: Hashable, Sendable {
     case nobody
-    /// What has this key.
+    /// The entity with this key.
     case key(ExecutionMark.Kind, Key)
     /// Exactly this command; the name says what it is about.
     case command(ExecutionMark.Kind, name: String)
-    /// Whatever has this name.
+    /// The entity with this name.
     case name(ExecutionMark.Kind, String)
 }
 
@@ -95,7 +94,7 @@ extension CommandKind {
 }
 
 extension Receipt {
-    /// What a request came to whose receipt says all of it.
+    /// The outcome of an earlier request, from a receipt that needs no state.
     ///
     /// - Throws: `ExecutionFault` for a receipt of a kind that only its command can read.
     package func repetition(tenantID: String) throws -> Repetition {
@@ -105,8 +104,7 @@ extension Receipt {
     }
 }
 
-/// Something that may be there or not, such as work of one type for one tenant: requests that find none may wait for
-/// it.
+/// Something that requests can wait for, such as jobs of one type for one tenant.
 package struct Topic: Hashable, Sendable {
     package var name: TextID
     package var tenantID: TextID

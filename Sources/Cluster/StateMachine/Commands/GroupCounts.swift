@@ -2,9 +2,9 @@ package import Identifiers
 package import Records
 
 /// How many groups of instances a cluster has. Groups are numbered from 1 and come into service in that order, so four
-/// numbers that only grow say how far each of them is (`docs/internals/placement.md`).
+/// counts that only grow give the stage of each (`docs/internals/placement.md`).
 package struct GroupCounts: Hashable, Sendable {
-    /// Each has files of its own, and a node may have all of them.
+    /// Each group has its own files, and one node may host all of them.
     package static let limit = 1_024
 
     /// Those that the cluster was founded with.

@@ -1,45 +1,44 @@
 package import Identifiers
 package import Records
 
-/// What a leader wants done by itself, mostly because its time has come, or what one group tells another. Like a
-/// client's command it is one declaration: its number, its fields, what is at fault should it end the process, and what
-/// it does.
+/// A command that a leader issues itself, mostly because something is due, or that one group sends to another. Like a
+/// client's command it is one declaration: its number, fields, crash mark and effect.
 package protocol InternalCommandKind: Hashable, Sendable, BinaryCodable {
-    /// Given once and never again: some travel between nodes of different versions.
+    /// Never reused, because some travel between nodes of different versions.
     static var number: UInt16 { get }
     /// Whether other groups, and nodes that do not lead, may send it.
     static var mayBeSent: Bool { get }
-    /// Who still knows of it after it was not carried out.
+    /// How it is recovered if it was not executed.
     static var source: InternalCommandSource { get }
 
-    /// Names what it is about, should executing it end the process.
+    /// Names its target, in case executing it crashes the process.
     var mark: ExecutionMark { get }
-    /// Whether a rejection only says that what it is about may not go on now; else it is a fault of ours.
+    /// Whether a rejection only means that its target may not proceed now. Otherwise it is an internal error.
     var mayBeRejected: Bool { get }
-    /// Whether it brings what group 0 has decided: a group that is behind with that executes nothing else.
+    /// Whether it carries a decision of group 0. A group that is behind with those executes nothing else.
     var isFromClusterGroup: Bool { get }
-    /// What is not looked for again, after this could not be carried out, until something that was put aside may go on.
+    /// The command to suspend if this one cannot be executed, until a quarantine is lifted.
     var suspended: InternalCommand? { get }
 
     /// Whose budget pays for it, where that is known before it is executed; nil for nobody's.
     func payer(in state: any GroupState) throws -> Payer?
-    /// What is done in place of it while its payer rests.
+    /// The command that postpones it while its payer is throttled.
     func putOff(until time: GroupTime) -> InternalCommand?
 
-    /// What is done in its place after a rejection that is final; nil where it may be carried out later.
+    /// The command to run after a final rejection; nil if it may be retried later.
     func refused(because reason: String) -> InternalCommand?
 
-    /// - Throws: `Rejection` if it may not be carried out now; everything is undone then.
+    /// - Throws: `Rejection` if it may not be executed now; everything is rolled back then.
     func execute(in transaction: Transaction) throws
 }
 
-/// Who still knows of an internal command that was not carried out.
+/// How an internal command that was not executed is recovered.
 package enum InternalCommandSource: Hashable, Sendable {
     /// It follows from the state, where it is found again.
     case state
-    /// A leader decided it, and the next one does so by itself.
+    /// A leader decided it, and the next leader will decide the same.
     case leader
-    /// It was said once, and is kept until it is carried out.
+    /// It was sent once, and is kept until it is executed.
     case message
 }
 
@@ -54,7 +53,7 @@ extension InternalCommandKind {
     package func refused(because reason: String) -> InternalCommand? { nil }
 }
 
-/// An internal command of any kind, with its number before it. `Catalogue` reads it.
+/// An internal command of any kind. It is encoded with its number first; `Catalogue` reads it.
 package struct InternalCommand: Sendable {
     package let content: any InternalCommandKind
 

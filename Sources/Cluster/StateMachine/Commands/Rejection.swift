@@ -8,7 +8,8 @@ package struct Rejection: Error, Hashable, Sendable {
         case alreadyExists = 3
         case invalidState = 4
         case forbidden = 5
-        /// There is no room for it now. The only one that is not the caller's fault: it may be sent again as it is.
+        /// A capacity limit is reached. The only code that is not the caller's fault: the request may be retried
+        /// unchanged.
         case resourceExhausted = 6
 
         /// The name used in answers.
@@ -25,7 +26,7 @@ package struct Rejection: Error, Hashable, Sendable {
     }
 
     package let code: Code
-    /// "Expected X, but got Y", with keys.
+    /// The message for the client.
     package let reason: String
 
     package init(_ code: Code, _ reason: String) {
@@ -45,7 +46,7 @@ extension Rejection: BinaryCodable {
     }
 }
 
-/// What a command would have come to, had it been meant. Everything that it did is undone; this is its answer.
+/// The result of a dry run. Throwing it rolls back everything that the command did.
 package struct Rehearsal: Error, Hashable, Sendable {
     package let answer: Answer
     /// Units of work that were done for it (`ProcessingResult.work`).
@@ -57,7 +58,7 @@ package struct Rehearsal: Error, Hashable, Sendable {
     }
 }
 
-/// A fault of ours, found while executing a command: the command is rolled back and answered as failed.
+/// An internal error while executing a command. The command is rolled back and reported as failed.
 package struct ExecutionFault: Error, Hashable, Sendable, CustomStringConvertible {
     package let description: String
 

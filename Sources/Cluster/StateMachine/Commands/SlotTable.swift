@@ -1,8 +1,8 @@
 package import Identifiers
 package import Records
 
-/// Where something belongs that has a name instead of a key (`docs/internals/groups.md`). A hash names a slot and never
-/// a group, so that groups can come and go.
+/// The hash bucket of something that has a name instead of a key (`docs/internals/groups.md`). Names map to slots
+/// rather than groups, so that groups can be added and drained.
 package struct Slot: Hashable, Sendable {
     package static let count = 16_384
 
@@ -39,7 +39,7 @@ package struct SlotRun: Hashable, Sendable {
     package func contains(_ slot: Slot) -> Bool { slots.contains(slot.number) }
 }
 
-/// Slots go from one group to another.
+/// A move of slots from one group to another.
 package struct SlotMove: Hashable, Sendable {
     /// Where they are before.
     package var run: SlotRun
@@ -54,7 +54,7 @@ package struct SlotMove: Hashable, Sendable {
     package var result: SlotRun { SlotRun(run.slots, group: target, epoch: run.epoch + 1) }
 }
 
-/// Which group serves each slot, as far as somebody knows. A group is always right about its own slots; everything else
+/// One party's knowledge of which group serves each slot. A group is always right about its own slots; anything else
 /// may be out of date, which costs a redirection.
 package struct SlotTable: Hashable, Sendable {
     /// In order and without gaps. Neighbours differ in their group or their epoch.
@@ -89,7 +89,7 @@ package struct SlotTable: Hashable, Sendable {
     /// How many slots each group serves; groups without any are left out.
     package var shares: [GroupID: Int] { runs.reduce(into: [:]) { $0[$1.group, default: 0] += $1.slots.count } }
 
-    /// Takes over where slots are, unless something newer is known of them.
+    /// Updates the location of some slots, unless a newer epoch is known for them.
     package mutating func learn(_ news: SlotRun) {
         var merged: [SlotRun] = []
         func append(_ slots: Range<Int>, like model: SlotRun) {
@@ -110,7 +110,7 @@ package struct SlotTable: Hashable, Sendable {
     }
 }
 
-// MARK: Their forms
+// MARK: Encoding
 
 extension Slot: BinaryCodable {
     package func write(to writer: inout ByteWriter) { writer.write(number) }

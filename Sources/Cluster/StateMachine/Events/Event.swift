@@ -1,6 +1,6 @@
 public import Records
 
-/// An event of any kind, with its number before it in the log. `Catalogue` reads it.
+/// An event of any kind. In the log it is prefixed by its number; `Catalogue` reads it.
 public struct Event: Sendable {
     public let content: any EventKind
 

@@ -1,6 +1,6 @@
-/// A figure that counts events since the start. The module whose events it counts says how metrics show it.
+/// Identifies a count of events since the start. The module of those events declares its metric.
 public struct EventCounter: Hashable, Sendable {
-    /// Given once; those of one module follow upon each other.
+    /// Unique; those of one module are consecutive.
     public let number: Int
 
     public init(_ number: Int) { self.number = number }

@@ -1,28 +1,28 @@
 public import Identifiers
 public import Records
 
-/// A fact. Events are what is replicated: the leader decides them, every replica applies them in the same order
-/// (state.md, section 1). A kind of event is one declaration: its number, its fields, and what it does to the rows.
+/// A kind of event. Events are what is replicated: the leader decides them, and every replica applies them in the same
+/// order. One declaration gives its number, its fields and its effect on the rows.
 public protocol EventKind: Hashable, Sendable, BinaryCodable {
-    /// Its kind in the log, given once and never again: a form that changes other than by added fields gets a new
+    /// Its number in the log, which is never reused: an encoding that changes other than by added fields gets a new
     /// number. Each module has a range (`Module`).
     static var number: UInt64 { get }
     /// The feature level that the cluster must have before it is emitted: members of earlier releases would not know
     /// it. That of a new kind is one more than the last release supports (`Catalogue.featureLevel`).
     static var since: FeatureLevel { get }
 
-    /// Carries the event out. No decisions: what it means was decided when it was made.
+    /// Applies the event. It must decide nothing, since the leader already did.
     ///
-    /// - Throws: whatever the storage throws; the transaction is then to be rolled back.
+    /// - Throws: storage errors; the transaction must then be rolled back.
     func apply(to state: any GroupState) throws
 
     /// When something is due because of it.
     var due: Due? { get }
-    /// What counts it.
+    /// The counter that it increments.
     var counter: EventCounter? { get }
-    /// Bytes of what users bring along in it.
+    /// The size of the users' data in it.
     var contentBytes: Int { get }
-    /// What the machine itself, and the replica, take note of.
+    /// A notice for the machine and the replica.
     var notice: MachineNotice? { get }
 }
 
@@ -34,24 +34,24 @@ extension EventKind {
     public var notice: MachineNotice? { nil }
 }
 
-/// When the scheduler has to look again.
+/// When the scheduler has to check again.
 public enum Due: Hashable, Sendable {
     case at(GroupTime)
     case now
-    /// At once if work rests because its payer has used up its share.
+    /// At once if any payer is throttled.
     case nowWhereWorkRests
 }
 
-/// What events say that concerns the machine as a whole.
+/// The effects of events that concern the machine as a whole.
 public enum MachineNotice: Hashable, Sendable {
-    /// Something is put aside.
+    /// An item was quarantined.
     case quarantined(QuarantineRecord)
-    /// It may go on.
+    /// A quarantine was lifted.
     case lifted(subject: String)
     case featureLevel(FeatureLevel)
 }
 
-/// An event that is a new row.
+/// An event that inserts a row.
 public protocol InsertsRow: EventKind {
     associatedtype Row: Record
 
@@ -66,7 +66,7 @@ extension InsertsRow {
     public func apply(to state: any GroupState) throws { try state.insert(row) }
 }
 
-/// An event that is a row's new form.
+/// An event that replaces a row.
 public protocol ReplacesRow: EventKind {
     associatedtype Row: Record
 
@@ -81,7 +81,7 @@ extension ReplacesRow {
     public func apply(to state: any GroupState) throws { try state.rows(Row.self).update(row.id) { $0 = row } }
 }
 
-/// An event that takes a row away.
+/// An event that deletes a row.
 public protocol RemovesRow: EventKind {
     associatedtype Row: Record where Row.ID == Key
 

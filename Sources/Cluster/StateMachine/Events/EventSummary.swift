@@ -17,7 +17,7 @@ package struct EventSummary: Hashable, Sendable {
     package mutating func note(_ event: some EventKind) {
         count += 1
         if let counter = event.counter {
-            // The list would grow again and again.
+            // Avoid growing the list repeatedly.
             if counters.isEmpty { counters.reserveCapacity(32) }
             counters.append(counter)
         }

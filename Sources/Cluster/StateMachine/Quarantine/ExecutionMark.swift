@@ -1,27 +1,27 @@
 public import Records
 
-/// Names, in a few bytes, the input that is being executed: kept where a crash does not reach it, so that the next
-/// start knows what ended the process.
+/// Identifies the input being executed, in a few bytes. It is stored where it survives a crash, so that the next start
+/// knows the cause.
 public struct ExecutionMark: Hashable, Sendable {
-    /// What kind of thing an id names. Numbers are kept in crash files: none is used again for something else.
+    /// The kind of thing that an id names. The numbers are stored in crash files, and never reused.
     public struct Kind: Hashable, Sendable {
         package let rawValue: UInt8
 
         package init(rawValue: UInt8) { self.rawValue = rawValue }
 
         package static let none = Kind(rawValue: 0)
-        /// What a leader sees to now and then; the name says what, the id for whom.
+        /// A leader's periodic housekeeping; the name says which task, the id for what.
         package static let upkeep = Kind(rawValue: 13)
-        /// Any command; the id is its hash, the name says for people what it is.
+        /// Any command; the id is its hash, and the name describes it.
         package static let command = Kind(rawValue: 14)
     }
 
-    /// Bytes of a name where it is kept.
+    /// The longest stored name, in bytes.
     package static let nameByteLimit = 200
-    /// Of a longer one this much is kept, and a hash of all of it.
+    /// A longer name is stored as a prefix of this length and a hash of the whole.
     private static let namePrefixBytes = 180
 
-    /// A name as it is kept and compared: long ones that begin alike stay different.
+    /// A name in its stored form. Long names with the same prefix stay distinct.
     package static func fitting(_ name: String) -> String {
         guard name.utf8.count > nameByteLimit else { return name }
         let digits = String(UInt64(bitPattern: StableHash.of(Array(name.utf8))), radix: 16)
@@ -33,7 +33,7 @@ public struct ExecutionMark: Hashable, Sendable {
     package var kind: Kind
     /// A key, or the hash of a command.
     package var id: Int64
-    /// What people and rules know it by, where the id alone says nothing.
+    /// A readable name, where the id alone is not enough.
     package var name: String
 
     package init(kind: Kind, id: Int64, name: String = "") {

@@ -1,7 +1,7 @@
 package import Records
 
-/// What ended processes twice, or failed by a fault of ours, is kept from being executed again, under a subject that
-/// says what it is. Modules put aside what they know more of (`ModuleRuntime.quarantine`); here is what all have.
+/// An item that crashed the process twice, or hit an internal error, is kept from being executed again under a
+/// *subject* that names it. Modules quarantine their own items (`ModuleRuntime.quarantine`); this is the generic part.
 package enum Quarantine {
     private static let commandPrefix = "command:"
 
@@ -11,10 +11,10 @@ package enum Quarantine {
     /// Whether a subject is one command.
     package static func isCommand(_ subject: String) -> Bool { subject.hasPrefix(commandPrefix) }
 
-    /// The subject of something that a leader sees to now and then.
+    /// The subject of a housekeeping task.
     package static func subject(ofUpkeep mark: ExecutionMark) -> String { "upkeep:\(mark.id):\(mark.name)" }
 
-    /// What a mark is kept under if no module knows more of it; nil for one that says nothing.
+    /// The subject of a mark that no module handles; nil if the mark names nothing.
     static func subject(of mark: ExecutionMark) -> String? {
         switch mark.kind {
         case .command: subject(ofCommand: mark.id)
@@ -53,7 +53,7 @@ package struct QuarantineLifted: EventKind, FieldCoded {
     package var notice: MachineNotice? { .lifted(subject: subject) }
 }
 
-/// Puts aside what no module knows more of.
+/// Quarantines an item that no module handles.
 struct PutAside: InternalCommandKind, FieldCoded {
     static let number: UInt16 = 102
     static let source = InternalCommandSource.leader
@@ -67,7 +67,7 @@ struct PutAside: InternalCommandKind, FieldCoded {
         try visitor.field("reason", &reason)
     }
 
-    /// The last resort has nobody behind it.
+    /// As the last resort, it cannot be quarantined itself.
     var mark: ExecutionMark { .none }
 
     func execute(in transaction: Transaction) throws {

@@ -1,19 +1,19 @@
 package import Identifiers
 public import Records
 
-/// What must not be executed again because it ended the process twice.
+/// A quarantined item, which must not be executed again.
 public struct QuarantineRecord: Hashable, Sendable {
     /// What is quarantined, by kind and target.
     package var subject = ""
-    /// What it is, for people.
+    /// A readable description.
     package var title = ""
     /// Why, as a sentence.
     package var reason = ""
-    /// What lifts it besides an operator, in words of the module that put it aside.
+    /// What lifts it besides an operator, as described by the module that quarantined it.
     package var liftedBy: String?
     package var incidentKey: Key?
     package var at: GroupTime = 0
-    /// What ended processes; none if nothing did.
+    /// The crash mark; none if there was no crash.
     package var mark: ExecutionMark = .none
 
     package init(

@@ -1,8 +1,8 @@
 public import Identifiers
 public import Records
 
-/// The receipt of a request under a client's own key. Rows come with growing time and go from the oldest on: positions
-/// have no gaps and are in the order of time.
+/// The receipt of a request with an idempotency key. Rows are appended in time order and removed oldest first, so
+/// positions have no gaps.
 package struct ClientReceiptRecord: Hashable, Sendable {
     /// From 1 on.
     package var position = Key(0)
@@ -29,8 +29,8 @@ extension ClientReceiptRecord: Record {
     }
 }
 
-/// The receipt of a request that a gateway numbered. Each life of a node numbers its requests: rows come and go in the
-/// order of their numbers, nearly.
+/// The receipt of a request that a gateway numbered. Each run of a node numbers its requests, so rows come and go
+/// roughly in that order.
 public struct SubmissionReceiptRecord: Hashable, Sendable {
     public var id = ID(GatewayID(.commands, incarnation: 0), sequence: 0)
     public var commandHash: Int64 = 0
@@ -59,10 +59,10 @@ extension SubmissionReceiptRecord: Record {
             try sequence.write(column: &columns)
         }
 
-        /// Gateways count alike, so each begins somewhere else.
+        /// All gateways count the same way, so each starts at its own offset.
         public var place: Int { gateway.rawHashValue(of: 0, seed: 0) &+ Int(truncatingIfNeeded: sequence) }
 
-        /// What dictionaries and sets ask for.
+        /// The fast path that `Dictionary` and `Set` use.
         public func _rawHashValue(seed: Int) -> Int {
             gateway.rawHashValue(of: UInt64(bitPattern: sequence), seed: seed)
         }
@@ -88,11 +88,11 @@ extension SubmissionReceiptRecord: Record {
     }
 }
 
-/// Below which number a gateway sends no request any more.
+/// The number below which a gateway sends no more requests.
 package struct GatewayRecord: Hashable, Sendable {
     package var id = ID(GatewayID(.commands, incarnation: 0))
     package var lowestOpen: Int64 = 0
-    /// When it last said so.
+    /// When it last reported that.
     package var closedAt: GroupTime = 0
 }
 
@@ -113,7 +113,7 @@ extension GatewayRecord: Record {
 
         package var place: Int { Int(truncatingIfNeeded: incarnation) }
 
-        /// What dictionaries and sets ask for.
+        /// The fast path that `Dictionary` and `Set` use.
         package func _rawHashValue(seed: Int) -> Int {
             GatewayID(lane, incarnation: UInt64(bitPattern: incarnation)).rawHashValue(of: 0, seed: seed)
         }

@@ -1,7 +1,7 @@
 package import Identifiers
 import Records
 
-/// Receipts of requests, and how far each gateway has ended its requests.
+/// The receipts of requests, and how far each gateway has finished its requests.
 extension GroupState {
     package func answeredRequest(_ id: RequestID) throws -> AnsweredRequest? {
         switch id {
@@ -25,7 +25,7 @@ extension GroupState {
         try rows(GatewayRecord.self).get(.init(gateway)).map { UInt64(bitPattern: $0.lowestOpen) } ?? 0
     }
 
-    /// How many keys of clients are kept. Counted by position: rows have none in between missing.
+    /// The number of stored idempotency keys, computed from the positions, which have no gaps.
     package func clientRequestCount() throws -> Int {
         let receipts = rows(ClientReceiptRecord.self)
         guard let oldest = try receipts.scan(limit: 1).first,
@@ -34,7 +34,7 @@ extension GroupState {
         return Int(newest.position.rawValue - oldest.position.rawValue + 1)
     }
 
-    /// The time of a receipt that is among the oldest of its lane: while it may stay, all but a few others may.
+    /// The time of one of a lane's oldest receipts. While that has not expired, nearly all others have not either.
     package func oldestRequestTime(_ lane: RequestLane) throws -> GroupTime? {
         guard lane == .client else { return try oldestOfGateways(lane).map(\.answeredAt).min() }
         return try rows(ClientReceiptRecord.self).scan(limit: 1).first?.answeredAt
@@ -59,8 +59,8 @@ extension GroupState {
 
     // MARK: Changes
 
-    /// Keeps a receipt. One that is there already keeps its time and gets the new content. Times of clients' receipts
-    /// must not go back; group time does not.
+    /// Stores a receipt. An existing one keeps its time and gets the new content. The times of clients' receipts must
+    /// not decrease, which group time guarantees.
     package func put(_ record: AnsweredRequest) throws {
         switch record.id {
         case .client(let tenantID, let key): try put(record, tenantID, key)
@@ -101,11 +101,11 @@ extension GroupState {
         )
     }
 
-    /// Forgets receipts of a lane from the oldest on, up to and including a time; of a gateway's lane those before its
-    /// first newer one. So many at once that a day's worth does not hold up everybody; the rest goes next time.
+    /// Deletes a lane's receipts, oldest first, up to and including a time; in a gateway's lane, those before its first
+    /// newer one. The number is limited, so that a day's worth does not block the group; the rest goes next time.
     package func removeAnsweredRequests(_ lane: RequestLane, through time: GroupTime) throws {
         guard lane != .client else {
-            // Positions stand for the order of time: the look for the first younger row ends there.
+            // Positions are in time order, so the scan ends at the first newer row.
             let receipts = rows(ClientReceiptRecord.self)
             return try removeFirst(
                 receipts,
@@ -116,7 +116,7 @@ extension GroupState {
         let receipts = rows(SubmissionReceiptRecord.self)
         for oldest in try oldestOfGateways(lane) {
             let prefix = prefix(oldest.id.gateway)
-            // Numbers stand for the order of time, nearly: what is old behind a younger one goes with that.
+            // Numbers are only roughly in time order: an old receipt after a newer one is deleted with that.
             try removeFirst(
                 receipts,
                 { try receipts.scan(SubmissionReceiptRecord.gateway, prefix, after: $0, limit: $1) },
@@ -130,7 +130,7 @@ extension GroupState {
         }
     }
 
-    /// Forgets a gateway's receipts with lower numbers, and remembers the number.
+    /// Deletes a gateway's receipts with lower numbers, and stores the number.
     package func closeSubmissions(_ gateway: GatewayID, below sequence: UInt64, at time: GroupTime) throws {
         let receipts = rows(SubmissionReceiptRecord.self)
         let prefix = prefix(gateway)
@@ -153,7 +153,7 @@ extension GroupState {
 
     /// Removes rows from the first one on, at most `StateLimits.forgottenReceipts`.
     ///
-    /// - Parameter next: gives the first rows after an id, at most so many: those before it need no look any more.
+    /// - Parameter next: returns up to the given number of rows after an id.
     private func removeFirst<Element: Record>(
         _ rows: Rows<Element>,
         _ next: (Element.ID?, Int) throws -> [Element],

@@ -40,7 +40,7 @@ extension GatewayID: BinaryCodable {
 }
 
 extension ByteReader {
-    /// A number that the state keeps as a signed one.
+    /// Reads a number that the state stores as a signed one.
     package mutating func positive(_ what: String) throws -> UInt64 {
         let value = try unsigned()
         guard value <= .max >> 1 else { throw DecodingFailure("Expected \(what) below 2^63, but got \(value)") }

@@ -1,7 +1,7 @@
 package import Identifiers
 package import Records
 
-/// Keeps the receipt of a request; a later one for the same request takes the place of the first.
+/// Stores a request's receipt, replacing any earlier one.
 package struct RequestAnswered: EventKind {
     package static let number: UInt64 = 210
     package var request: AnsweredRequest
@@ -12,7 +12,7 @@ package struct RequestAnswered: EventKind {
     package func apply(to state: any GroupState) throws { try state.put(request) }
 }
 
-/// Forgets the oldest receipts of a lane, up to and including this time.
+/// Deletes the oldest receipts of a lane, up to and including this time.
 package struct RequestsForgotten: EventKind, FieldCoded {
     package static let number: UInt64 = 211
     package static let blank = Self()
@@ -35,7 +35,7 @@ package struct RequestsForgotten: EventKind, FieldCoded {
     }
 }
 
-/// A gateway will not repeat its requests with lower numbers: their receipts go, and what still arrives of them is
+/// A gateway will not repeat its requests with lower numbers. Their receipts are deleted, and late duplicates are
 /// refused.
 package struct SubmissionsClosed: EventKind {
     package static let number: UInt64 = 212
@@ -66,7 +66,7 @@ package struct SubmissionsClosed: EventKind {
     }
 }
 
-// MARK: What a leader sees to
+// MARK: Housekeeping
 
 extension InternalCommand {
     package static func forgetRequests(_ lane: RequestLane, through time: GroupTime) -> InternalCommand {

@@ -1,8 +1,9 @@
 package import Records
 
-/// Who asks for a command, and for whom. Both travel with the command to the leader, and into the log with what it did.
+/// Who requests a command, and for which tenant. Both travel with the command to the leader, and are logged with its
+/// events.
 package struct Requester: Hashable, Sendable {
-    /// The user or program, by the name it has proven at the way in; nil where nobody has to say who they are.
+    /// The authenticated user or program; nil without authentication.
     package var subject: String?
     /// The tenant it acts for; nil leaves that to what the command names.
     package var tenantID: String?
@@ -14,7 +15,7 @@ package struct Requester: Hashable, Sendable {
         self.tenantID = tenantID
     }
 
-    /// Somebody who has logged in.
+    /// An authenticated caller.
     package init(_ access: Access) {
         self.subject = access.subject
         self.access = access
@@ -44,8 +45,8 @@ extension Requester: BinaryCodable {
     }
 }
 
-/// A command of a known subject has led to the events right before this one. Nothing else in the log says who wanted
-/// them.
+/// Attributes the preceding events to an authenticated subject's command. Nothing else in the log names their
+/// requester.
 package struct CommandExecuted: EventKind, FieldCoded {
     package static let number: UInt64 = 213
     package static let blank = Self()
@@ -54,7 +55,7 @@ package struct CommandExecuted: EventKind, FieldCoded {
     package var tenantID = ""
     /// The number of its kind.
     package var command: Int64 = 0
-    /// How many events are its own.
+    /// How many of the preceding events are the command's.
     package var events: Int64 = 0
 
     package init(subject: String = "", tenantID: String = "", command: Int64 = 0, events: Int64 = 0) {
@@ -71,6 +72,6 @@ package struct CommandExecuted: EventKind, FieldCoded {
         try visitor.field("events", &events)
     }
 
-    /// Rows do not change: it is there for whoever reads the log.
+    /// Changes no rows: it exists for readers of the log.
     package func apply(to state: any GroupState) throws {}
 }

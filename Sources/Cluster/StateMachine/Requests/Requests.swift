@@ -1,7 +1,7 @@
 package import Identifiers
 public import Records
 
-/// Names a request for as long as a repetition of it may arrive: whoever repeats it gets what it came to at first.
+/// Identifies a request for as long as a retry may arrive. A retry gets the first outcome.
 public enum RequestID: Hashable, Sendable {
     /// A client chose the key, at most 256 bytes. The same key of another tenant names another request.
     case client(tenantID: String, key: String)
@@ -29,7 +29,7 @@ public enum RequestID: Hashable, Sendable {
         }
     }
 
-    /// What dictionaries and sets ask for. Clients choose their keys, so those take SipHash.
+    /// The fast path that `Dictionary` and `Set` use. Clients choose their keys, so those keep SipHash.
     public func _rawHashValue(seed: Int) -> Int {
         if case .gateway(let gateway, let sequence) = self { return gateway.rawHashValue(of: sequence, seed: seed) }
         var hasher = Hasher()
@@ -58,7 +58,7 @@ extension RequestID: CustomStringConvertible {
     }
 }
 
-/// One life of a node as the way in for clients, and one kind of requests that it numbers.
+/// One run of a node as an entry point for clients, and one lane of the requests that it numbers.
 public struct GatewayID: Hashable, Sendable {
     /// Every lane but the clients' own.
     public var lane: RequestLane
@@ -70,17 +70,17 @@ public struct GatewayID: Hashable, Sendable {
         self.incarnation = incarnation & (.max >> 1)
     }
 
-    /// The hash of one of its requests, which is looked up a dozen times. Nodes give these numbers out, so they are
-    /// hashed as cheaply as keys are.
+    /// The hash of one of its requests, which is looked up a dozen times. Nodes issue these numbers, so they can be
+    /// hashed as cheaply as keys.
     func rawHashValue(of sequence: UInt64, seed: Int) -> Int {
         Key(Int64(bitPattern: incarnation ^ sequence ^ (UInt64(lane.rawValue) << 56)))._rawHashValue(seed: seed)
     }
 }
 
-/// Kinds of requests by how long what they came to is kept. A node numbers each kind by itself, so that a request that
-/// waits long does not keep what quick ones leave behind.
+/// Kinds of requests, by how long their receipts are kept. A node numbers each lane separately, so that a long-running
+/// request does not hold back the receipts of quick ones.
 public enum RequestLane: UInt8, NumberedWord, CaseIterable {
-    /// The client named the request, and may repeat it for a day.
+    /// The client gave an idempotency key, and may retry for a day.
     case client = 0
     /// A node numbered it, and repeats it for as long as the client waits.
     case commands = 1
@@ -92,9 +92,9 @@ public enum RequestLane: UInt8, NumberedWord, CaseIterable {
     case local = 4
 }
 
-/// What a request made: as much as is needed to answer it again from the state. Never what users brought along.
+/// What a request created: just enough to rebuild its response from the state. Never contains users' data.
 public struct Receipt: Hashable, Sendable {
-    /// What the numbers say. The kind of command that leaves a receipt reads it.
+    /// The meaning of the numbers, as defined by the kind of command that left the receipt.
     package let kind: UInt16
     /// Keys, mostly.
     package let numbers: [Int64]
@@ -106,16 +106,16 @@ public struct Receipt: Hashable, Sendable {
 
     private static let madeKind: UInt16 = 4
 
-    /// There was nothing to say but that it is done.
+    /// Success, without further content.
     package static let done = Receipt(kind: 0, numbers: [])
-    /// The key of something new.
+    /// The key of something that was created.
     package static func made(_ key: Key) -> Receipt { Receipt(kind: madeKind, numbers: [key.rawValue]) }
 
-    /// The key of something new; nil for a receipt of anything else.
+    /// The created key; nil for any other receipt.
     package var madeKey: Key? { kind == Receipt.madeKind ? numbers.first.map { Key($0) } : nil }
 }
 
-/// The receipt of a request, for its repetitions.
+/// A request's receipt, kept for its retries.
 public struct AnsweredRequest: Hashable, Sendable {
     package var id: RequestID
     /// Hash of the command.

@@ -1,6 +1,6 @@
 package import Records
 
-/// What is read of one group, in a form that can go to a node that has it.
+/// A query of one group, in a form that can be sent to a node that hosts it.
 package enum GroupQuery: Hashable, Sendable {
     case search(SearchRequest)
     case row(View, Key)
@@ -9,7 +9,7 @@ package enum GroupQuery: Hashable, Sendable {
     case quarantines
     case usage(tenantID: String, withFiles: Bool)
 
-    /// What a query finds: the part that belongs to its kind.
+    /// A query's result. Only the part for its kind is set.
     package struct Result: Hashable, Sendable {
         package var page = SearchPage(rows: [], totalItems: 0, hasMoreTotalItems: false)
         package var resource: [UInt8]?
@@ -70,7 +70,7 @@ package enum GroupQuery: Hashable, Sendable {
         return result
     }
 
-    /// Reads what another node has found.
+    /// Decodes another node's result.
     ///
     /// - Throws: `DecodingFailure`, also for rows that are not those of the view that was asked for.
     package func result(from reader: inout ByteReader) throws -> Result {

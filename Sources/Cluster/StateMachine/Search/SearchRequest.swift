@@ -45,7 +45,7 @@ package struct SearchSort: Hashable, Sendable {
     }
 }
 
-/// Where a page stands. Cursors are the sort values of a row followed by its key.
+/// The position of a page. Cursors are the sort values of a row followed by its key.
 package enum SearchPosition: Hashable, Sendable {
     case offset(Int)
     case after([ViewValue])
@@ -61,10 +61,10 @@ package struct SearchRequest: Hashable, Sendable {
     package var position: SearchPosition
     /// 1 to 10,000.
     package var limit: Int
-    /// Whether the row that the position names may be in another group, whose keys say nothing of when it came.
+    /// Whether the position's row may be in another group, whose keys say nothing about its age.
     package var isOneOfSeveral = false
-    /// With it, a page whose rows weigh more (`ViewRow.bytes`) is cut short: it has the rows nearest to the position,
-    /// and at least one.
+    /// If set, a page whose rows are larger (`ViewRow.bytes`) is truncated to the rows nearest to the position, and at
+    /// least one.
     package var byteLimit: Int?
 
     package init(
@@ -89,7 +89,7 @@ package struct SearchRequest: Hashable, Sendable {
 }
 
 extension ViewRow {
-    /// About how much the row takes, in memory or as text.
+    /// The approximate size of the row, in memory or as text.
     package var bytes: Int {
         values.reduce(0) { sum, value in
             guard case .text(let text) = value else { return sum + 32 }
@@ -106,7 +106,7 @@ package struct SearchPage: Hashable, Sendable {
     package var hasMoreTotalItems: Bool
     /// More rows belong to the page than the request's `byteLimit` allows.
     package var isCutShort = false
-    /// Those that a stale search could not ask.
+    /// The groups that a stale search could not ask.
     package private(set) var missingGroups: Set<GroupID> = []
 
     package init(rows: [ViewRow], totalItems: Int, hasMoreTotalItems: Bool) {

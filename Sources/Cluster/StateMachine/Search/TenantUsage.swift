@@ -1,4 +1,4 @@
-/// What a tenant keeps in the live state: what its quota is compared with.
+/// A tenant's usage of the live state, which its quota is compared with.
 package struct TenantUsage: Hashable, Sendable {
     /// Active and suspended ones, those that were called included.
     package var runningInstances: Int64

@@ -1,8 +1,7 @@
 package import Records
 
-/// What can be searched: the rows of a record's table, in the state and in every history file, as the API shows them.
-/// Declared with its record; from the declaration come the SQL that reads it, what a filter may name, what a result may
-/// be sorted by, and what an item has.
+/// A searchable view: the rows of a record's table, in the state and in every history file, as the API shows them. It
+/// is declared with its record, and determines the SQL, the filters, the sort fields and the properties of an item.
 package struct View: Sendable {
     package let name: String
     /// Singular, for messages.
@@ -94,27 +93,27 @@ package struct ViewUses: OptionSet, Hashable, Sendable {
 
 /// Where the value of a field comes from.
 package enum ViewSource: Hashable, Sendable {
-    /// The column of the same name. With `followsKey` it never falls while the row's key grows, so an order by it is
-    /// the order by key: keys are given out one after the other, and the group's time never goes back.
+    /// The column of the same name. With `followsKey` it never decreases as the key grows, so sorting by it is sorting
+    /// by key: keys are issued in sequence, and group time never goes back.
     case own(followsKey: Bool = false)
     /// A column of the process instance that the row belongs to; by default of the same name.
     case instance(_ column: String? = nil)
     /// A column of the definition of that instance.
     case definition(_ column: String? = nil)
-    /// A column of small numbers, each of which stands for a word. A word may have several numbers.
+    /// A column of small numbers, each of which stands for an enumeration name. A name may have several numbers.
     case words(column: String, [ViewWord])
     /// A column with one of these kinds of elements as models name them (`serviceTask`), shown in upper snake case.
     case kinds([String])
     /// The same for every row.
     case constant(ViewValue)
-    /// SQL of the store's own.
+    /// Computed by SQL in the state store.
     case computed
 }
 
 package struct ViewWord: Hashable, Sendable {
     package let word: String
     package let numbers: [Int64]
-    /// No row of an instance that has ended has it: who looks for such rows need not look into the history.
+    /// Whether no row of an ended instance has this value, so that a search for it can skip the history.
     package let endsWithInstance: Bool
 
     package init(_ word: String, _ numbers: Int64..., endsWithInstance: Bool = false) {
@@ -187,7 +186,7 @@ package enum ViewFilter: Sendable {
     case tags
     /// The JSON array in this field has the text as an element.
     case listMember(String)
-    /// Nothing here can answer it.
+    /// The filter is not supported.
     case unsupported
 }
 

@@ -1,8 +1,8 @@
 public import Records
 
-/// What all members of a cluster can do. A release supports the levels up to that of its newest declaration; the
-/// cluster has one level, which is raised once every member supports a higher one, and never goes back. What is newer
-/// than it is not emitted, so that no member ever meets an event that it does not know.
+/// The capabilities that all members of a cluster have. A release supports the levels up to that of its newest
+/// declaration. The cluster has one level, which is raised once every member supports a higher one, and never goes
+/// down. Nothing newer is emitted, so no member ever meets an event that it does not know.
 public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt32
 
@@ -31,7 +31,7 @@ extension FeatureLevel {
 extension Rejection {
     private static let levelPrefix = "This request needs feature level"
 
-    /// Goes by the text, because nodes of the previous release could not read a new code.
+    /// Detected by the text, because nodes of the previous release could not read a new code.
     package var needsFeatureLevel: Bool { code == .invalidState && reason.hasPrefix(Self.levelPrefix) }
 
     init(needs needed: FeatureLevel, has level: FeatureLevel) {

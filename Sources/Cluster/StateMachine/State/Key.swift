@@ -20,7 +20,7 @@ public struct Key: RawRepresentable, Hashable, Comparable, Sendable, CustomStrin
 
     private static let counterLimit: Int64 = 1 << 51
 
-    /// The group that made the key, and that keeps what it names. Nil for a number that is no key.
+    /// The group that issued the key, and that keeps its entity. Nil for a number that is not a key.
     public var group: GroupID? { rawValue > 0 ? GroupID(UInt32(rawValue >> 51)) : nil }
     public var counter: Int64 { rawValue & (Key.counterLimit - 1) }
 
@@ -29,9 +29,9 @@ public struct Key: RawRepresentable, Hashable, Comparable, Sendable, CustomStrin
 
     public static func < (left: Key, right: Key) -> Bool { left.rawValue < right.rawValue }
 
-    /// What dictionaries and sets of keys ask for. Tables in memory look up dozens of keys for each instance, and the
-    /// keys in them are those that the engine gave out: nobody can choose them to collide, so one multiplication
-    /// takes the place of SipHash (after W. Yi, wyhash).
+    /// The fast path that `Dictionary` and `Set` use. Tables in memory look up dozens of keys for each instance. The
+    /// engine issues those keys, so nobody can choose them to collide, and one multiplication can replace SipHash
+    /// (after W. Yi, wyhash).
     @inlinable public func _rawHashValue(seed: Int) -> Int {
         let product = (UInt64(bitPattern: rawValue) ^ UInt64(bitPattern: Int64(seed)) ^ 0xA076_1D64_78BD_642F)
             .multipliedFullWidth(by: 0xE703_7ED1_A0B4_28DB)
@@ -44,7 +44,7 @@ public struct Key: RawRepresentable, Hashable, Comparable, Sendable, CustomStrin
 /// The tenant of a cluster without tenants.
 public let defaultTenantID = "<default>"
 
-// MARK: Its forms
+// MARK: Encoding
 
 extension Key: FieldValue, RecordID {
     public static var columnType: ColumnType { .integer }

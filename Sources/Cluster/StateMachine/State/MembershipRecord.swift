@@ -1,6 +1,6 @@
 package import Records
 
-/// The members of the group, in a form of their owner's. At most one row; no members are no row, so that equal states
+/// The members of the group, in their owner's encoding. At most one row, and none without members, so that equal states
 /// have equal rows.
 package struct MembershipRecord: Hashable, Sendable {
     package var id = MembershipRecord.only
@@ -19,7 +19,7 @@ extension MembershipRecord: Record {
 }
 
 extension GroupState {
-    /// The members with what was changed before, saved or not.
+    /// The current members, saved or not.
     package func members() throws -> [UInt8] {
         try rows(MembershipRecord.self).get(MembershipRecord.only)?.content ?? []
     }

@@ -1,8 +1,8 @@
 package import Records
 
-/// A fingerprint of what the replicas of a group have in common: all rows of all replicated tables, whatever the order
-/// they were written in and the pages they lie on. Replicas that applied the same entries have equal ones; if they
-/// differ, one of them is wrong. 128 bits against accidents, not against forgery.
+/// A hash of all rows of a group's replicated tables, independent of write order and page layout. Replicas that applied
+/// the same entries have equal ones; if they differ, one of them is wrong. 128 bits against accidents, not against
+/// forgery.
 package struct StateDigest: Hashable, Sendable {
     /// What is hashed and how. Digests of different versions say nothing about each other.
     package var version: UInt8
