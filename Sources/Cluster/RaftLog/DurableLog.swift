@@ -1,19 +1,18 @@
 package import Identifiers
 package import RaftCore
 
-/// One step of a group's log: everything in it becomes durable together, or nothing does.
+/// One atomic write to a group's log.
 package struct LogWrite: Sendable, Hashable {
     package var group: GroupID
     package var incarnation: IncarnationID
-    /// The new hard state, if it has changed. Its term and commit index never go back.
+    /// The new hard state, if it has changed. Its term and commit index never decrease.
     package var hardState: HardState?
-    /// A snapshot that was received: it replaces the whole log of the group up to and including its index, and all
-    /// that is behind it.
+    /// A received snapshot. It replaces the group's whole log, including any entries after its index.
     package var snapshot: SnapshotMetadata?
-    /// The generation of the group's state that holds what `snapshot` stands for; only together with that. Greater
-    /// than the group's present one. Nil leaves that as it is.
+    /// The generation of the state that replaces the group's current one, and greater than it. Nil keeps the current
+    /// one.
     package var stateGeneration: UInt64?
-    /// Consecutive entries. What the log has from the first one's index on is removed first.
+    /// Consecutive entries. Existing entries from the first one's index on are truncated first.
     package var entries: [LogEntry]
 
     package init(
@@ -33,15 +32,15 @@ package struct LogWrite: Sendable, Hashable {
     }
 }
 
-/// What a log holds of one group.
+/// The stored status of one group.
 package struct GroupStatus: Sendable, Hashable {
     package var group: GroupID
     package var incarnation: IncarnationID
     package var hardState: HardState
-    /// What the entries before `firstIndex` came to.
+    /// Covers the entries before `firstIndex`.
     package var snapshot: SnapshotMetadata
-    /// Which of the group's states on this node is the one to use; 0 at first. It changes with a received snapshot, in
-    /// the same transaction, so that snapshot, cut log and state can never be of different times.
+    /// Which of the group's state generations on this node is current; initially 0. It changes in the same transaction
+    /// as a received snapshot, so the snapshot, the truncated log and the state are always consistent.
     package var stateGeneration: UInt64
     /// The newest entry's index, or the snapshot's if there is no entry.
     package var lastIndex: LogIndex
@@ -71,39 +70,39 @@ package struct GroupStatus: Sendable, Hashable {
     package var isEmpty: Bool { self.lastIndex == self.snapshot.index }
 }
 
-/// Why a group's log should be cut though entries are kept for followers that lag.
+/// Reasons to compact a group's log even though lagging followers still need its entries.
 package struct LogPressure: Hashable, Sendable {
-    /// The last entry behind which the others take at most the bytes that were asked about; zero if all of them do.
+    /// Compacting through this entry brings the log within the given size; zero if it already is.
     package var heaviest: LogIndex
-    /// The last entry known that cannot be read; zero if there is none.
+    /// The last entry known to be unreadable; zero if there is none.
     package var damaged: LogIndex
 }
 
-/// The durable log that all groups of a node share. Every call may come from any thread.
+/// The durable log that all groups of a node share. Thread-safe.
 ///
-/// A call that writes returns when the data has reached the disk, and one sync serves everything that waits at that
-/// moment. All errors are `RaftLogError`. After an error with the code `.failed` every later call fails in the same way
-/// and the process must exit: what reached the disk is unknown then, and trying again proves nothing.
+/// A write returns once the data is on disk, and concurrent writes share one sync. All errors are `RaftLogError`. After
+/// a `.failed` error every later call fails the same way and the process must exit: what reached the disk is unknown,
+/// and a successful retry would prove nothing.
 package protocol DurableLog: AnyObject, Sendable {
     /// All groups in ascending order.
     func groups() throws -> [GroupID]
 
-    /// What there is of a group. Throws `.unknownGroup`.
+    /// Throws `.unknownGroup`.
     func status(of group: GroupID) throws -> GroupStatus
 
-    /// Begins the log of a new group behind `snapshot`, which all its first members agree on: the hard state is that
-    /// snapshot's term and index, without a vote. A group whose voters are given (index 1, say) can elect at once; one
-    /// that begins with the empty snapshot waits to be told. Throws `.groupExists`.
+    /// Creates a group's log after `snapshot`, on which all its initial members agree. The hard state takes that
+    /// snapshot's term and index, without a vote. A group whose snapshot lists voters can hold an election at once; one
+    /// with an empty snapshot waits to hear from a leader. Throws `.groupExists`.
     func createGroup(_ group: GroupID, incarnation: IncarnationID, snapshot: SnapshotMetadata) throws
 
-    /// Removes a group and all that belongs to it.
+    /// Removes a group and all its data.
     func deleteGroup(_ group: GroupID, incarnation: IncarnationID) throws
 
     /// The term of the entry at `index`, which may also be the snapshot's. Throws `.compacted` or `.unavailable`.
     func term(of index: LogIndex, in group: GroupID) throws -> Term
 
-    /// Entries in order, as many as have together at most `maxBytes` of `LogEntry.byteCount`, but at least one. Throws
-    /// `.compacted` or `.unavailable` if the range is not all within the log.
+    /// Returns entries in order, up to a total `LogEntry.byteCount` of `maxBytes`, but at least one. Throws
+    /// `.compacted` or `.unavailable` if part of the range is outside the log.
     func entries(
         of group: GroupID,
         from first: LogIndex,
@@ -111,21 +110,19 @@ package protocol DurableLog: AnyObject, Sendable {
         maxBytes: Int
     ) throws -> [LogEntry]
 
-    /// Costs no access to the disk.
+    /// Does not access the disk.
     func burden(of group: GroupID, maxBytes: Int) throws -> LogPressure
 
-    /// Makes the writes durable, together or not at all. At most one write a group.
+    /// Makes the writes durable atomically. At most one write per group.
     func append(_ writes: [LogWrite]) throws
 
-    /// Like `append(_:)`, for a caller that must not wait: `completion` is called once, on a thread of the log or of
-    /// another writer (or before the return, if the write cannot even be queued), and must return at once. Writes of
-    /// one caller are done in the order of its calls.
+    /// The non-blocking form of `append(_:)`. `completion` is called once, on the log's or another writer's thread (or
+    /// synchronously if the write cannot be queued), and must not block. One caller's writes are applied in call order.
     func append(_ writes: [LogWrite], completion: @escaping @Sendable (Result<Void, RaftLogError>) -> Void)
 
-    /// Forgets the entries up to and including `index`, which must be committed; `configuration` holds the members as
-    /// of that index or of a later one (a node goes by the members of its state, which is never behind). Compacting
-    /// what is compacted already does nothing. Throws `.diskFull` if there is no space for it now; the log stays as it
-    /// is.
+    /// Discards the entries up to and including `index`, which must be committed. `configuration` is the membership as
+    /// of that index or a later one (a node uses the membership in its state, which is never older). Idempotent. Throws
+    /// `.diskFull`, leaving the log unchanged, if there is no space.
     func compact(
         _ group: GroupID,
         incarnation: IncarnationID,
@@ -133,28 +130,28 @@ package protocol DurableLog: AnyObject, Sendable {
         configuration: ClusterConfiguration
     ) throws
 
-    /// Reads all entries of a group and checks them. Takes as long as reading takes; meant for maintenance and tests.
+    /// Reads and verifies all entries of a group. Slow; meant for maintenance and tests.
     func verify(_ group: GroupID) throws
 
-    /// Reads all files and compares them with their checksums, beside all other work. `pause` is called after each
-    /// piece with its size; it may take its time, and ends the work by throwing. Answers what is damaged, in words.
+    /// Verifies the checksums of all files, concurrently with other work, and returns descriptions of any damage.
+    /// `pause` is called with the size of each chunk; it may block to throttle, or throw to cancel.
     func inspect(pause: (_ bytes: Int) throws -> Void) throws -> [String]
 
-    /// Gets rid of the files that `inspect` has found damaged or missing, beside all other work. Entries that can be
-    /// read are written again; of the others `burden` tells their groups, which have to compact them away. `pause` is
-    /// called between two steps, and ends the work by throwing.
+    /// Removes the files that `inspect` found damaged or missing, concurrently with other work. Readable entries are
+    /// rewritten; unreadable ones are reported through `burden`, and their groups must compact past them. `pause` is
+    /// called between steps and may throw to cancel.
     ///
-    /// - Returns: whether those files are gone. If not, it is to be called again later.
+    /// - Returns: whether those files are gone. If not, call it again later.
     func repair(pause: () throws -> Void) throws -> Bool
 
-    /// Finishes what has begun and closes the files. Every later call throws `.closed`.
+    /// Finishes writes in progress and closes the files. Every later call throws `.closed`.
     func close()
 }
 
 extension DurableLog {
     package func append(_ write: LogWrite) throws { try self.append([write]) }
 
-    /// Begins the log of a new group with the members as of index zero.
+    /// Creates a group's log with the given membership at index zero.
     package func createGroup(
         _ group: GroupID,
         incarnation: IncarnationID,

@@ -1,15 +1,15 @@
 import Identifiers
 import RaftCore
 
-/// The newest entries of one group, without a gap up to the last one. Payloads are shared with whoever wrote them.
+/// A contiguous suffix of one group's log. Payloads share their storage with the writer.
 struct EntryCache {
     private var entries: [LogEntry] = []
     /// Entries before this position are evicted; the array is packed when they are the larger part.
     private var head = 0
-    /// What the entries take in memory, roughly.
+    /// The approximate memory used by the entries.
     private(set) var bytes = 0
 
-    /// The fixed cost of an entry beside its payload.
+    /// The per-entry overhead, excluding the payload.
     private static let overheadBytes = 64
 
     /// The index of the oldest cached entry; nil if nothing is cached.
@@ -39,7 +39,7 @@ struct EntryCache {
         for entry in entries { self.bytes += Self.size(of: entry) }
     }
 
-    /// Forgets the entries from `index` on.
+    /// Removes the entries from `index` on.
     mutating func truncate(from index: LogIndex) {
         while self.head < self.entries.count, let last = self.entries.last, last.index >= index {
             self.bytes -= Self.size(of: last)
@@ -47,7 +47,7 @@ struct EntryCache {
         }
     }
 
-    /// Forgets the entries up to and including `index`.
+    /// Removes the entries up to and including `index`.
     mutating func removePrefix(through index: LogIndex) {
         while let first = self.firstIndex, first <= index { self.removeFirst() }
         self.pack()
@@ -55,7 +55,7 @@ struct EntryCache {
 
     mutating func removeAll() { self = EntryCache() }
 
-    /// Forgets the oldest entries until at most `bytes` are left.
+    /// Evicts the oldest entries until at most `bytes` are left.
     mutating func evict(downTo bytes: Int) {
         while self.bytes > bytes, self.head < self.entries.count { self.removeFirst() }
         self.pack()

@@ -1,17 +1,17 @@
 import Identifiers
 import RaftCore
 
-/// What must be known of a group to judge a write, and what a write changes: the pure half of the log.
+/// The per-group state needed to validate a write, and the effect of a write on it. Does no I/O.
 struct GroupHead: Equatable {
     var status: GroupStatus
 
-    /// Keys have twelve bits for a group, and no log ever counts to 2^51.
+    /// Keys have twelve bits for the group, and no log ever reaches index 2^51.
     static let groupLimit: UInt32 = 1 << 12
     static let indexLimit: UInt64 = 1 << 51
-    /// The largest payload of one entry in bytes; architecture's largest batch is 4 MiB.
+    /// The largest payload of one entry in bytes; far above the size of any batch.
     static let payloadBytesLimit = 64 << 20
 
-    /// What an accepted write does to what is there.
+    /// The effect of an accepted write on the stored log.
     struct Plan: Equatable {
         /// Entries from this index on are removed before any is added.
         var removedFrom: LogIndex?
@@ -19,7 +19,7 @@ struct GroupHead: Equatable {
         var changesRecord = false
     }
 
-    /// A new group that begins behind a snapshot.
+    /// A new group whose log starts after a snapshot.
     init(group: GroupID, incarnation: IncarnationID, snapshot: SnapshotMetadata) throws(RaftLogError) {
         self.status = GroupStatus(
             group: group,
@@ -53,7 +53,7 @@ struct GroupHead: Equatable {
         }
     }
 
-    /// Judges a write and, if it is right, becomes what the group is after it.
+    /// Validates a write and, if it is valid, applies it to this head.
     mutating func accept(_ write: LogWrite) throws(RaftLogError) -> Plan {
         try self.check(write.incarnation)
         var next = self
@@ -75,7 +75,7 @@ struct GroupHead: Equatable {
         return plan
     }
 
-    /// Forgets entries up to `index`, whose term the caller has looked up. Answers whether anything changes.
+    /// Discards entries up to the snapshot's index. Returns whether anything changed.
     mutating func compact(through snapshot: SnapshotMetadata) throws(RaftLogError) -> Bool {
         guard snapshot.index > self.status.snapshot.index else { return false }
         guard snapshot.index <= self.status.hardState.commit else {
@@ -104,14 +104,14 @@ struct GroupHead: Equatable {
         self.status.lastIndex = snapshot.index
         self.status.lastTerm = snapshot.term
         self.status.hardState.commit = snapshot.index
-        // A snapshot shows that its term has been; the caller gives the vote of that term, if it has one, itself.
+        // A snapshot proves that its term existed. The caller supplies the vote for that term, if any.
         if snapshot.term > self.status.hardState.term {
             self.status.hardState.term = snapshot.term
             self.status.hardState.vote = nil
         }
     }
 
-    /// Alone, the new state takes the place of a damaged one and the log goes on; with a snapshot the log begins anew.
+    /// Without a snapshot, the new state replaces a damaged one and the log continues; with one, the log restarts.
     private mutating func replaceState(with generation: UInt64) throws(RaftLogError) {
         guard generation > self.status.stateGeneration else {
             throw self.invalid("a state generation after \(self.status.stateGeneration)", "\(generation)")

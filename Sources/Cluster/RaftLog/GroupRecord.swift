@@ -2,15 +2,14 @@ import Checksum
 package import Identifiers
 import RaftCore
 
-/// The bytes in which a group's incarnation, hard state, snapshot and state generation are kept, version 2:
+/// The encoding of a group's incarnation, hard state, snapshot and state generation, version 2:
 ///
-/// version (1 byte), incarnation, term, vote (1 byte whether there is one, then 8), commit, snapshot index, snapshot
-/// term, auto-leave (1 byte), four lists of members (4 bytes count, 8 a member), state generation, checksum (4) over
-/// the group and all before it. Numbers are little-endian and of 8 bytes unless said otherwise. No segment has records
-/// of version 1.
+/// version (1 byte), incarnation, term, vote (1 presence byte, then 8), commit, snapshot index, snapshot term,
+/// auto-leave (1 byte), four member lists (4-byte count, 8 per member), state generation, checksum (4) over the group
+/// ID and all preceding bytes. Numbers are little-endian and 8 bytes unless noted. No segment has version 1 records.
 package enum GroupRecord {
     static let version: UInt8 = 2
-    /// More members than this in one list are taken for damage.
+    /// A longer member list is treated as corruption.
     private static let memberLimit = 1024
 
     static func encode(_ status: GroupStatus) -> [UInt8] {
@@ -36,9 +35,9 @@ package enum GroupRecord {
         return bytes
     }
 
-    /// The group as it was written, without its last index and term, which the entries tell.
+    /// Decodes the group's status, except its last index and term, which come from the entries.
     ///
-    /// - Throws: `.corrupted` for damaged bytes, `.newerVersion` for sound ones of a newer release.
+    /// - Throws: `.corrupted` for damaged bytes, `.newerVersion` for a valid record of a newer release.
     package static func decode(_ bytes: [UInt8], of group: GroupID) throws(RaftLogError) -> GroupStatus {
         guard let version = Self.checkedVersion(bytes, of: group) else { throw Self.damaged(group) }
         guard version <= Self.version else {
@@ -53,7 +52,7 @@ package enum GroupRecord {
         RaftLogError(.corrupted, group: group, "Expected a sound group record, but got a damaged one")
     }
 
-    /// The version that bytes with a right checksum name.
+    /// The record's version; nil if its checksum is wrong.
     private static func checkedVersion(_ bytes: [UInt8], of group: GroupID) -> UInt8? {
         guard bytes.count >= 5 else { return nil }
         var end = Reader(bytes: bytes, position: bytes.count - 4)
@@ -70,7 +69,7 @@ package enum GroupRecord {
             let learnersNext = reader.members(), let generation = reader.uint64(),
             reader.position == bytes.count - 4
         else { return nil }
-        // No log counts that far, and what follows could not count on from there.
+        // No log gets that long, and later arithmetic would overflow.
         guard commit < GroupHead.indexLimit, index < GroupHead.indexLimit else { return nil }
         let configuration = ClusterConfiguration(
             voters: voters,

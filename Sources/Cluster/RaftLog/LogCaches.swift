@@ -1,7 +1,7 @@
 import Identifiers
 import RaftCore
 
-/// The newest entries of all groups, within one bound of memory.
+/// The newest entries of all groups, under one shared memory limit.
 struct LogCaches {
     private let bytesLimit: Int
     private var caches: [GroupID: EntryCache] = [:]
@@ -20,7 +20,7 @@ struct LogCaches {
 
     mutating func removeAll() { self = LogCaches(bytesLimit: self.bytesLimit) }
 
-    /// Follows a write that is durable now. `evict()` must come before the caches are used again.
+    /// Applies a write that has become durable. Call `evict()` before the caches are used again.
     mutating func apply(_ change: LogTransaction.CacheChange) {
         var cache = self.caches.removeValue(forKey: change.group) ?? EntryCache()
         let before = cache.bytes
@@ -31,7 +31,7 @@ struct LogCaches {
         self.caches[change.group] = cache
     }
 
-    /// Keeps to the bound: takes the oldest entries of the largest cache, several at a time.
+    /// Enforces the limit by evicting the oldest entries of the largest cache, several at a time.
     mutating func evict() {
         while self.bytes > self.bytesLimit {
             let largest = self.caches.max { ($0.value.bytes, $0.key) < ($1.value.bytes, $1.key) }

@@ -1,8 +1,8 @@
 import Glibc
 
-/// A mutual exclusion lock for short sections.
+/// A mutex for short critical sections.
 ///
-/// `@unchecked Sendable`: the mutex has a fixed address for its whole life, and its calls are allowed from any thread.
+/// `@unchecked Sendable`: the pthread mutex has a fixed address and is thread-safe.
 final class LogLock: @unchecked Sendable {
     private let mutex: UnsafeMutablePointer<pthread_mutex_t>
 
@@ -25,7 +25,7 @@ final class LogLock: @unchecked Sendable {
     }
 }
 
-/// A thread of the operating system that runs one closure.
+/// An operating system thread that runs one closure.
 enum LogThread {
     private final class Body {
         let run: @Sendable () -> Void

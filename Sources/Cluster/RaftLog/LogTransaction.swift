@@ -1,10 +1,10 @@
 import Identifiers
 import RaftCore
 
-/// The requests of one transaction: judged on copies of the heads, handed to the store, and published only after the
-/// commit.
+/// The requests of one transaction. They are validated against copies of the heads, passed to the store, and published
+/// only after the commit.
 struct LogTransaction {
-    /// What the newest entries in memory need to follow.
+    /// A change to apply to the entry cache.
     struct CacheChange {
         var group: GroupID
         var truncatedFrom: LogIndex?
@@ -19,12 +19,12 @@ struct LogTransaction {
 
     init(heads: [GroupID: GroupHead]) { self.heads = heads }
 
-    /// Gives back the heads as they were, so that publishing need not copy them.
+    /// Releases the reference to the heads, so that publishing does not trigger a copy.
     mutating func forgetHeads() { self.heads = [:] }
 
-    /// Does one request.
+    /// Performs one request.
     ///
-    /// - Throws: why it is wrong or cannot be met; then nothing of it was done.
+    /// - Throws: if it is invalid or cannot be done; it then has no effect.
     mutating func perform(_ request: PendingWork.Request, _ store: SegmentStore) throws(RaftLogError) {
         switch request {
         case .append(let writes): try self.append(writes, store)
@@ -35,7 +35,7 @@ struct LogTransaction {
         }
     }
 
-    /// The group as it is after what was done so far, if it is there.
+    /// The group's head including this transaction's changes; nil if the group does not exist.
     private func head(of group: GroupID) -> GroupHead? {
         if let head = self.changed[group] { return head }
         return self.removed.contains(group) ? nil : self.heads[group]
@@ -60,7 +60,7 @@ struct LogTransaction {
         }
     }
 
-    /// What becomes of the groups, if all writes are right.
+    /// Validates all writes and returns the resulting heads.
     private func judge(_ writes: [LogWrite]) throws(RaftLogError) -> [(head: GroupHead, plan: GroupHead.Plan)] {
         var accepted: [(head: GroupHead, plan: GroupHead.Plan)] = []
         accepted.reserveCapacity(writes.count)
@@ -106,7 +106,7 @@ struct LogTransaction {
         var head = try self.knownHead(of: group)
         try head.check(incarnation)
         let before = head.status
-        // Judged with a term that does not matter yet, so that no entry is looked for that need not be there.
+        // Validate with a placeholder term first, so that no entry is looked up that may not exist.
         let snapshot = SnapshotMetadata(index: index, term: before.lastTerm, configuration: configuration)
         guard try head.compact(through: snapshot) else { return }
         if index < before.lastIndex { head.status.snapshot.term = try Self.term(of: index, in: before, store) }

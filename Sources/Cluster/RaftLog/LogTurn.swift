@@ -4,14 +4,13 @@ import RaftCore
 
 /// A counting semaphore on which one thread waits.
 ///
-/// `@unchecked Sendable`: the semaphore's memory is made and released here only, and POSIX allows its calls from any
-/// thread.
+/// `@unchecked Sendable`: this class owns the semaphore's memory, and POSIX semaphores are thread-safe.
 final class ThreadSignal: @unchecked Sendable {
     private let semaphore: UnsafeMutablePointer<sem_t>
 
     init() {
         self.semaphore = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
-        // Fails only for a value beyond the range.
+        // Fails only for an out-of-range value.
         sem_init(self.semaphore, 0, 0)
     }
 
@@ -21,17 +20,17 @@ final class ThreadSignal: @unchecked Sendable {
     }
 
     func wait() {
-        // A signal handler of the process may end a wait early.
+        // A signal can interrupt the wait.
         while sem_wait(self.semaphore) != 0 {}
     }
 
     func post() { sem_post(self.semaphore) }
 }
 
-/// What a thread wants done to the log, and where it waits for the outcome.
+/// A queued request to the log, with the semaphore on which its caller waits.
 ///
-/// `@unchecked Sendable`: handed over through the log's lock; `outcome` is written by the thread that has the turn
-/// before it posts `signal`, and read by the owner after it has waited for that.
+/// `@unchecked Sendable`: it is handed over under the log's lock. The thread that has the turn writes `outcome` before
+/// it posts `signal`, and the caller reads it only after waiting for that.
 final class PendingWork: @unchecked Sendable {
     enum Request {
         case append([LogWrite])
@@ -41,12 +40,12 @@ final class PendingWork: @unchecked Sendable {
     }
 
     let request: Request
-    /// Set for work whose caller does not wait.
+    /// Set for non-blocking requests.
     let completion: (@Sendable (Result<Void, RaftLogError>) -> Void)?
     let signal: ThreadSignal?
-    /// What the payloads and entries take in memory, roughly.
+    /// The approximate memory used by the entries.
     let bytes: Int
-    /// Nil when the owner is woken to take the turn and do the work itself.
+    /// Nil when the caller is woken to take the turn and do the work itself.
     var outcome: Result<Void, RaftLogError>?
 
     init(_ request: Request, completion: (@Sendable (Result<Void, RaftLogError>) -> Void)? = nil) {
@@ -61,16 +60,16 @@ final class PendingWork: @unchecked Sendable {
     }
 }
 
-/// Decides whose turn it is to write to the log: one thread does the work of all that wait (combining). Pure
-/// bookkeeping; used under the log's lock.
+/// Tracks which thread has the turn, the exclusive right to write to the log. That thread performs the requests of all
+/// waiting threads (flat combining). Used under the log's lock.
 struct LogTurns {
     enum Next {
         case nobody
-        /// The thread of this work does all that is queued.
+        /// This request's thread performs everything that is queued.
         case writer(PendingWork)
-        /// Only work without waiting threads is queued, which the background thread does.
+        /// Only non-blocking requests are queued; the background thread performs them.
         case backgroundWriter
-        /// Somebody who takes a step of a repair, or closes the log. What is queued is refused after a close.
+        /// A thread that performs a repair step or closes the log. After a close, queued requests are refused.
         case closer(ThreadSignal)
     }
 
@@ -95,7 +94,7 @@ struct LogTurns {
         return true
     }
 
-    /// The background thread asks whether the turn is its own.
+    /// Returns whether the turn was taken for the background thread, and clears that flag.
     mutating func claimForBackground() -> Bool {
         defer { self.isForBackground = false }
         return self.isForBackground
@@ -108,7 +107,7 @@ struct LogTurns {
 
     mutating func enqueueCloser(_ signal: ThreadSignal) { self.closers.append(signal) }
 
-    /// All that is queued, up to a size; at least one.
+    /// Dequeues requests up to a total size, but at least one.
     mutating func drain(maxBytes: Int) -> [PendingWork] {
         var bytes = 0
         var count = 0
@@ -122,7 +121,7 @@ struct LogTurns {
         return batch
     }
 
-    /// Passes the turn on; it stays taken unless nobody wants it.
+    /// Hands the turn to the next waiter, or releases it if there is none.
     mutating func pass() -> Next {
         if !self.closers.isEmpty { return .closer(self.closers.removeFirst()) }
         if let work = self.queue.first(where: { $0.signal != nil }) { return .writer(work) }

@@ -1,30 +1,30 @@
 package import Identifiers
 import StorageFiles
 
-/// Why the log refused or failed. Names group and index wherever there are any.
+/// Why the log refused a request or failed, with the group and index where known.
 package struct RaftLogError: Error, Sendable, Hashable, CustomStringConvertible {
     package enum Code: Sendable, Hashable {
         /// There is no such group in this log.
         case unknownGroup
-        /// The group to be made is there already.
+        /// The group already exists.
         case groupExists
-        /// The caller speaks of another life of the group than the log.
+        /// The caller's incarnation of the group differs from the log's.
         case wrongIncarnation
-        /// Our own bug: a write that no correct core makes (a gap, a term that goes back, a second vote).
+        /// A bug: no correct Raft core makes this write (a gap, a decreasing term, a second vote).
         case invalidWrite
-        /// The write would overwrite what is known to be committed.
+        /// The write would overwrite committed entries.
         case belowCommitted
-        /// The entry asked for is in the snapshot already.
+        /// The entry has been compacted.
         case compacted
-        /// The entry asked for is not there yet.
+        /// The entry is beyond the end of the log.
         case unavailable
-        /// What is on disk is not what was written. The replica must not go on with it.
+        /// The data on disk is corrupt. The replica must not continue with it.
         case corrupted
-        /// No space left; nothing of the write is kept, and it may be tried again.
+        /// No space left. The write had no effect and may be retried.
         case diskFull
-        /// Too much is waiting to be written; nothing of the write is kept, and it may be tried again.
+        /// The write queue is full. The write had no effect and may be retried.
         case overloaded
-        /// The disk failed, now or earlier. What is durable is unknown: the process must exit and start anew.
+        /// The disk failed, now or earlier. What is durable is unknown, so the process must exit and restart.
         case failed
         /// The log was written by a newer release.
         case newerVersion
@@ -55,7 +55,7 @@ package struct RaftLogError: Error, Sendable, Hashable, CustomStringConvertible 
         return place.isEmpty ? self.message : "\(place): \(self.message)"
     }
 
-    /// Sorts a failure of a file.
+    /// Maps a storage error to a log error.
     init(_ error: StorageError, group: GroupID? = nil, index: LogIndex? = nil) {
         let code: Code =
             switch error.kind {
@@ -66,7 +66,7 @@ package struct RaftLogError: Error, Sendable, Hashable, CustomStringConvertible 
         self.init(code, group: group, index: index, error.description)
     }
 
-    /// Any error that the log's own code can meet.
+    /// Maps any error to a log error.
     init(wrapping error: any Error, group: GroupID? = nil, index: LogIndex? = nil) {
         switch error {
         case let error as RaftLogError: self = error

@@ -1,9 +1,9 @@
 package import Identifiers
 
-/// To which node and which data directory a log belongs; written when the log is made and compared at every opening.
+/// The node and data directory that a log belongs to. Written at creation and checked on every open.
 package struct LogIdentity: Sendable, Hashable {
     package var node: NodeID
-    /// Drawn at random when the data directory is made, so that a folder of another machine is noticed.
+    /// Chosen at random when the data directory is created, to detect files from another directory.
     package var directory: UInt64
 
     package init(node: NodeID, directory: UInt64) {
@@ -14,41 +14,40 @@ package struct LogIdentity: Sendable, Hashable {
 
 /// How a log is opened.
 package struct RaftLogOptions: Sendable {
-    /// What is done at opening with the newest write of an earlier process, which may be in the system's cache alone.
+    /// How opening treats the previous process's last write, which may exist only in the page cache.
     package enum Settling: Sendable, Hashable {
-        /// It is written over itself and synced.
+        /// Rewrite it in place and sync it.
         case rewrites
-        /// It is only synced: what the system gave up on stays lost. For tests of tests.
+        /// Only sync it, so pages that the kernel failed to write stay lost. Used to validate the tests.
         case syncs
-        /// It counts as it is. For tests of tests.
+        /// Trust it as it is. Used to validate the tests.
         case nothing
     }
 
-    /// Refuse to make a new log: the data directory is known to have one, so that an empty folder is damage.
+    /// Never create a log: the data directory is known to have one, so an empty folder means damage.
     package var mustExist: Bool
     /// Memory for the newest entries of all groups together, in bytes.
     package var cacheBytes: Int
-    /// Whether a new segment is written once in full. A sync into blocks that are there already takes about half the
-    /// time of one that makes the file longer.
+    /// Whether new segments are filled with zeros. Syncing allocated blocks takes about half as long as a sync that
+    /// extends the file.
     package var preallocates: Bool
-    /// The size of a segment in bytes; a single larger write has one of its own size. Opening the log reads at most
-    /// about this much.
+    /// The size of a segment in bytes; a larger write gets a larger segment. Opening the log reads about this much at
+    /// most.
     package var segmentBytes: Int
-    /// From which entry on somebody still wants a group's committed entries, although the group itself does not; nil
-    /// for nobody. Asked when the group's log is compacted.
+    /// The first committed entry of a group that an outside reader still needs, or nil. Consulted on compaction.
     package var retention: (@Sendable (GroupID) -> LogIndex?)?
-    /// What may wait to be written without a caller that waits too, in bytes.
+    /// The limit on queued non-blocking writes, in bytes.
     package var queuedBytesLimit: Int
-    /// Without syncs the log breaks its promise; only for tests of the tests.
+    /// Without syncs the log is not durable. Only used to validate the tests.
     package var isSynced: Bool
-    /// Whether each synced batch gets a mark behind it. Off in the node simulation, whose seeds count writes.
+    /// Whether a marker is written after each synced batch. Off in the node simulation, whose seeds count writes.
     package var marksSyncs: Bool
     package var settling: Settling
     /// Opens a damaged log for repair. The last segment has each group's term, vote and last index; entries in older
     /// segments count as lost, and the first write removes those segments. That write must bring a snapshot for every
     /// group that fails `verify` (`docs/internals/snapshots.md`).
     package var discardsOlderSegments = false
-    /// Called once, on the thread that met it, when the disk fails: raise the alarm and exit.
+    /// Called once when the disk fails, on the thread that noticed. It should raise an alarm and exit.
     package var onFailure: (@Sendable (RaftLogError) -> Void)?
 
     package init(

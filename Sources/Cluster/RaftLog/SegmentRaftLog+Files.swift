@@ -1,8 +1,8 @@
 import StorageFiles
 
-/// What can be said of a log's files without opening it.
+/// Inspects a log's files without opening the log.
 extension SegmentRaftLog {
-    /// Whether there is something of a log in a folder of the system's.
+    /// Whether the folder contains a non-empty segment.
     package static func isThere(in path: String) -> Bool {
         let folder = SystemFolder(path)
         let names = (try? folder.names()) ?? []
@@ -12,8 +12,8 @@ extension SegmentRaftLog {
         }
     }
 
-    /// Where the newest write of a segment begins: what is damaged from there on may look as if the write had been cut
-    /// short, unless the log was closed. Nil for other bytes.
+    /// The offset of a segment's last write; nil if the bytes are not a segment. Damage from there on can look like a
+    /// torn write, unless the log was closed cleanly.
     package static func newestWrite(in segment: [UInt8]) -> Int? {
         segment.withUnsafeBytes { bytes in
             guard var scan = try? SegmentScan(bytes, of: "") else { return nil }

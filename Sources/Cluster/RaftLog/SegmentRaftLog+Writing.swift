@@ -73,7 +73,8 @@ extension SegmentRaftLog {
             return found
         }
         store?.close(isSound: isSound)
-        // What is still queued is refused by whoever gets the turn; the background thread sees the failure and ends.
+        // The next thread to get the turn refuses what is still queued. The background thread sees the failure and
+        // exits.
         self.passTurn()
         self.lock.withLock { self.background }?.post()
     }
@@ -90,7 +91,8 @@ extension SegmentRaftLog {
 
     static let closedError = RaftLogError(.closed, "Expected an open log, but got a closed one")
 
-    /// Queues the request and returns when it is durable; does the work of all that wait if the turn comes here.
+    /// Queues the request and returns when it is durable. If this thread gets the turn, it performs all queued
+    /// requests.
     private func perform(_ request: PendingWork.Request) throws(RaftLogError) {
         let work = PendingWork(request)
         let hasTurn = self.lock.withLock {
@@ -99,16 +101,17 @@ extension SegmentRaftLog {
             return self.turns.take()
         }
         if !hasTurn { work.signal?.wait() }
-        // Woken without an outcome means: the turn is here now.
+        // Being woken without an outcome means that this thread now has the turn.
         while work.outcome == nil {
             if self.flush().contains(where: { $0 === work }) { break }
-            // The batch was full with what had been queued before.
+            // Earlier requests filled the batch.
             work.signal?.wait()
         }
         try work.outcome?.get()
     }
 
-    /// With the turn: does what is queued, passes the turn on and hands out the outcomes. Returns what was done.
+    /// Performs the queued requests, passes the turn on and delivers the outcomes. Requires the turn. Returns the
+    /// requests.
     @discardableResult
     private func flush() -> [PendingWork] {
         self.gathering.wait { self.queued.load(ordering: .relaxed) }
@@ -123,14 +126,14 @@ extension SegmentRaftLog {
         } else {
             self.write(batch)
         }
-        // Maintenance takes long: nobody should wait for it who is served already. Otherwise the next batch begins on
-        // another core while this thread wakes the waiters.
+        // Maintenance is slow, so outcomes are delivered before it. Otherwise the turn is passed first, and the next
+        // batch starts on another core while this thread wakes the waiters.
         self.gathering.note(
             batch: batch.count,
             queued: self.queued.load(ordering: .relaxed),
             nanoseconds: WriteCoalescing.now() - start
         )
-        // Nothing may be written behind something that has failed.
+        // Nothing may be written after a failure.
         let isMaintenanceDue =
             self.store?.isMaintenanceDue == true && self.lock.withLock { self.failure == nil }
         if isMaintenanceDue {
@@ -154,7 +157,7 @@ extension SegmentRaftLog {
             try self.store?.maintain(self.heads)
         } catch {
             let error = RaftLogError(wrapping: error)
-            // A full disk only leaves things as they are; the next commit tries again.
+            // A full disk changes nothing; the next commit retries.
             if error.code != .diskFull { self.fail(error) }
         }
     }
@@ -169,8 +172,8 @@ extension SegmentRaftLog {
         }
     }
 
-    /// One transaction and one sync for the whole batch. Work that is refused fails alone; a failure of the disk
-    /// fails all.
+    /// Writes the batch as one transaction with one sync. An invalid request fails alone; a disk failure fails them
+    /// all.
     private func write(_ batch: [PendingWork]) {
         var transaction = LogTransaction(heads: self.heads)
         do {
@@ -191,8 +194,7 @@ extension SegmentRaftLog {
         }
     }
 
-    /// After a failure of the disk: nothing of the batch counts. Only a full disk, and a write that is too
-    /// large for a file, leave the log usable.
+    /// Fails the whole batch. The log stays usable only after a full disk or a write that is too large for a segment.
     private func abandon(_ batch: [PendingWork], _ error: RaftLogError) {
         self.store?.rollback()
         if ![.diskFull, .closed, .invalidWrite].contains(error.code) { self.fail(error) }
@@ -215,7 +217,7 @@ extension SegmentRaftLog {
 
     // MARK: Background thread
 
-    /// Called with the lock. The thread keeps nothing alive: it ends when the log is closed or gone.
+    /// Requires the lock. The thread holds the log weakly and exits when it is closed or deallocated.
     private func startBackgroundThread() {
         let signal = ThreadSignal()
         self.background = signal
@@ -228,7 +230,7 @@ extension SegmentRaftLog {
         }
     }
 
-    /// Does the queued work; false when the log has been closed.
+    /// Performs the queued requests. Returns false once the log is closed.
     private func backgroundFlush() -> Bool {
         let (hasTurn, isClosed) = self.lock.withLock {
             (self.turns.claimForBackground(), self.failure?.code == .closed)

@@ -3,47 +3,48 @@ package import RaftCore
 package import StorageFiles
 import Synchronization
 
-/// The durable log in segments: files of fixed size that are only appended to, with one write and one sync a commit.
+/// The durable log, stored in fixed-size append-only segment files, with one write and one sync per commit.
 ///
-/// A segment begins with all that is known of the groups, so that only the last one has to be read when the log is
-/// opened; the others end with a list of where their entries lie. They go from the oldest on, once nobody needs an
-/// entry in them. When most of what lies there is not needed, the little that is gets appended again.
+/// A segment starts with a checkpoint of all groups, so opening the log reads only the last one in full; the others end
+/// with an index of their entries. Segments are deleted oldest first, once none of their entries is needed. When they
+/// hold mostly garbage, the remaining live entries are appended again.
 ///
-/// **Group commit by combining.** A thread that wants something durable queues it. If nobody has the turn it takes it,
-/// does all that is queued in one transaction with one sync, hands out the outcomes, and passes the turn to a thread
-/// that has queued meanwhile. So one writer costs no change of threads, and many share each sync.
+/// **Group commit by combining.** A writer queues its request. If no thread has the turn (the exclusive right to
+/// write), it takes it, performs all queued requests in one transaction with one sync, delivers the outcomes, and
+/// passes the turn to a thread that queued meanwhile. A single writer needs no thread switch, and many writers share
+/// each sync.
 ///
-/// **Memory.** Heads (bounds, hard state, snapshot) of all groups and the newest entries are kept in memory; a read of
-/// what was just written does not touch the disk, and no read waits for the turn.
+/// **Memory.** The heads (bounds, hard state, snapshot) of all groups and the newest entries are kept in memory.
+/// Reading recent entries does not touch the disk, and no read waits for the turn.
 ///
-/// `@unchecked Sendable`: `lock` guards all stored properties that change. `heads` and `store` change only with lock
-/// and turn, so that whoever has the turn may read them without the lock.
+/// `@unchecked Sendable`: `lock` guards all mutable stored properties. Changing `heads` or `store` takes both the lock
+/// and the turn, so the thread that has the turn may read them without the lock.
 package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
     let options: RaftLogOptions
     let lock = LogLock()
     var turns = LogTurns()
     var heads: [GroupID: GroupHead]
     var caches: LogCaches
-    /// Why the log can be used no more.
+    /// Why the log is no longer usable.
     var failure: RaftLogError?
     /// Nil after `close`.
     var store: SegmentStore?
-    /// Wakes the background thread, which exists from the first call that does not wait.
+    /// Wakes the background thread, which the first non-blocking write starts.
     var background: ThreadSignal?
     /// The number of transactions so far, each with one sync.
     var flushes = 0
-    /// Touched with the turn only.
+    /// Accessed only by the thread that has the turn.
     var gathering = WriteCoalescing()
-    /// The length of the queue, to be looked at without the lock.
+    /// The length of the queue, readable without the lock.
     let queued = Atomic<Int>(0)
 
-    /// The most that is put into one transaction, in bytes of queued work; a single larger write goes alone.
+    /// The size limit of one transaction in queued bytes. A larger request gets a transaction of its own.
     static let transactionBytesLimit = 32 << 20
 
-    /// Opens the log in a folder that has nothing else in it; makes a new one unless told not to.
+    /// Opens the log in a dedicated folder, and creates it unless `options.mustExist` is set.
     ///
-    /// Refuses what cannot be a log of this node, a segment that is missing, and damage in the last one. A write
-    /// that was cut short is dropped. Damage of older entries is found when they are read.
+    /// Throws if the log belongs to another node, a segment is missing or the last segment is damaged. A torn write is
+    /// dropped. Damage to older entries is detected when they are read.
     package init(
         folder: any StorageFolder,
         identity: LogIdentity,
@@ -62,7 +63,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
         }
     }
 
-    /// Opens the log in a folder of the system's, which must exist.
+    /// Opens the log in an existing folder of the file system.
     package convenience init(
         path: String,
         identity: LogIdentity,
@@ -127,10 +128,10 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
             }
     }
 
-    /// Reads committed entries in order, from `first` on and up to a size, but at least one if there is any: also those
-    /// that the group itself does not need any more, for as long as the option `retention` keeps them.
+    /// Reads committed entries from `first` on, up to a size but at least one if there is any. Includes compacted
+    /// entries for as long as the `retention` option keeps them.
     ///
-    /// - Throws: `.compacted` if the first one is not kept any more.
+    /// - Throws: `.compacted` if the first one is no longer kept.
     package func committedEntries(of group: GroupID, from first: LogIndex, maxBytes: Int) throws -> [LogEntry] {
         try self.storedEntries(of: group, maxBytes: maxBytes) { status in
             let oldest = self.store?.oldestKept(of: status) ?? status.firstIndex
@@ -146,8 +147,8 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
         }
     }
 
-    /// Reads from the disk. The range is asked for when it is sure to hold; it may have been truncated or compacted
-    /// meanwhile. An empty one is nothing.
+    /// Reads from the disk. `range` is evaluated under the lock, because the log may have been truncated or compacted
+    /// meanwhile. An empty range returns no entries.
     private func storedEntries(
         of group: GroupID,
         maxBytes: Int,
@@ -201,7 +202,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
         return try store?.inspect(pause) ?? []
     }
 
-    /// A failure of the disk is one of the whole log.
+    /// Marks the whole log as failed if `body` hits a disk failure.
     private func failing<Value>(_ group: GroupID, _ body: () throws -> Value) throws -> Value {
         do {
             return try body()

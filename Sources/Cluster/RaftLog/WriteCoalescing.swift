@@ -1,20 +1,20 @@
 import Glibc
 
-/// How long whoever has the turn waits for company before it begins a transaction.
+/// How long the thread that has the turn waits for more writers before it starts a transaction.
 ///
-/// Writers that wait come back as soon as they are told: those of the last transaction are on their way while the next
-/// one begins. Without patience two writers would alternate, each with a sync of its own. So the next transaction waits
-/// until as many have come as were there lately, for as long as one follows the other closely. A single writer is all
-/// the company there is, and never waits.
+/// Blocking writers write again as soon as they are woken, so those of the last transaction are about to arrive when
+/// the next one starts. Without a delay two writers would alternate, each with its own sync. The next transaction
+/// therefore waits for as many writers as there were last time, as long as they keep arriving in quick succession. A
+/// single writer never waits.
 struct WriteCoalescing {
-    /// Writers that were served last, and those that had come meanwhile.
+    /// The writers in the last transaction, plus those that queued during it.
     private var expected = 0
     /// How long the last transaction took.
     private var nanoseconds: UInt64 = 0
 
     /// The longest wait after an arrival, in nanoseconds; at most a quarter of a transaction.
     private static let patience: UInt64 = 50_000
-    /// The longest wait in all; at most two transactions.
+    /// The longest total wait; at most two transactions.
     private static let limit: UInt64 = 1_000_000
 
     /// Time of the monotonic clock in nanoseconds.
@@ -24,13 +24,13 @@ struct WriteCoalescing {
         return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
     }
 
-    /// Notes how a transaction went.
+    /// Records the size and duration of a transaction.
     mutating func note(batch: Int, queued: Int, nanoseconds: UInt64) {
         self.expected = batch + queued
         self.nanoseconds = nanoseconds
     }
 
-    /// Waits while more writers may be expected. `count` tells how many are there.
+    /// Waits while more writers are expected. `count` returns how many are queued.
     func wait(_ count: () -> Int) {
         var seen = count()
         guard seen < self.expected else { return }
@@ -39,7 +39,7 @@ struct WriteCoalescing {
         let limit = min(Self.limit, 2 * self.nanoseconds)
         var lastArrival = start
         while true {
-            // The others need the processor more than this thread does.
+            // Let the other writers run.
             sched_yield()
             let found = count()
             let now = Self.now()

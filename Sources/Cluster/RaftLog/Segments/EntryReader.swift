@@ -2,14 +2,14 @@ import Identifiers
 import RaftCore
 import StorageFiles
 
-/// Reads entries of one group from segments, without the log's turn: what is behind a place never changes.
+/// Reads one group's entries from segments. Written bytes never change, so this does not need the turn.
 struct EntryReader {
     let group: GroupID
-    /// Runs without a gap between them, each with its file.
+    /// Contiguous runs, each with its file.
     let parts: [(run: EntryRun, file: any StorageFile, name: String)]
     let maxBytes: Int
 
-    /// Entries in order up to the size, at least one. Only their own records are checked, not those between them.
+    /// Returns entries in order up to the size, at least one. Other groups' records in between are not verified.
     func entries() throws -> [LogEntry] {
         var entries: [LogEntry] = []
         var bytes = 0
@@ -24,7 +24,7 @@ struct EntryReader {
         return entries
     }
 
-    /// Answers whether there is no room for more.
+    /// Returns whether the size limit was reached.
     private func read(
         _ run: EntryRun,
         in buffer: UnsafeRawBufferPointer,

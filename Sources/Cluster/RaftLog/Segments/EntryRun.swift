@@ -1,9 +1,9 @@
 import Identifiers
 
-/// Consecutive entries of a group that lie in order in one segment, with other records between them. So the index needs
-/// one of these for many entries, and a search reads little more than it wants.
+/// Consecutive entries of one group in one segment, possibly interleaved with other records. One run indexes many
+/// entries, and is short enough that a lookup reads little extra data.
 struct EntryRun: Equatable {
-    /// Where a record lies.
+    /// The location of a record.
     struct Place: Equatable {
         var segment: UInt32
         var offset: Int
@@ -13,18 +13,18 @@ struct EntryRun: Equatable {
     var first: LogIndex
     var count: UInt32
     var segment: UInt32
-    /// Where the search for the first entry begins; there may be others before it.
+    /// Where the search for the first entry starts; other records may precede it.
     var offset: UInt32
     /// The bytes from there to the end of the last entry.
     var length: UInt32
-    /// What the entries' own records take.
+    /// The total size of the entries' own records.
     var bytes: UInt32
 
-    /// A run ends when its own records take so much, or when it stretches so far.
+    /// Limits on `bytes` and `length`; beyond them a new run starts.
     private static let bytesLimit = 32 << 10
     private static let lengthLimit = 256 << 10
 
-    /// The index behind the last entry.
+    /// The index after the last entry.
     var end: LogIndex { LogIndex(self.first.rawValue + UInt64(self.count)) }
 
     init(_ index: LogIndex, at place: Place) {
@@ -52,14 +52,14 @@ struct EntryRun: Equatable {
             && place.offset + place.byteCount - Int(self.offset) <= Self.lengthLimit
     }
 
-    /// Takes an entry that it accepts.
+    /// Appends an entry for which `accepts` is true.
     mutating func extend(to place: Place) {
         self.count += 1
         self.length = UInt32(place.offset + place.byteCount) - self.offset
         self.bytes += UInt32(place.byteCount)
     }
 
-    /// The part of it within the range; nil if there is none. It is read from the same place on.
+    /// The part of the run within the range, with the same file offset; nil if it is empty.
     func clamped(to range: Range<UInt64>) -> EntryRun? {
         let first = max(self.first.rawValue, range.lowerBound)
         let end = min(self.end.rawValue, range.upperBound)

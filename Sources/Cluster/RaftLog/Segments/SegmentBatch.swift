@@ -2,21 +2,21 @@ import Checksum
 import Identifiers
 import RaftCore
 
-/// Records that are written with one write and count together or not at all.
+/// Records that are written with one call and take effect atomically.
 ///
-/// The first one says the batch's number in its segment and its length, under a checksum of its own that depends on
-/// segment and place. A batch is written only after the one before it was synced. So where a batch is damaged and a
-/// head of a later one is found behind it, the disk has changed what it once held; without one, it was never
-/// acknowledged, or a power cut took the mark behind it (`SegmentHead.markSynced`).
+/// The first record holds the batch's number and length, with its own checksum that depends on the segment and offset.
+/// A batch is written only after the previous one was synced. So a damaged batch followed by a later batch's header is
+/// corruption. Without such a header it was never acknowledged, or a power cut lost the marker after it
+/// (`SegmentHead.markSynced`).
 struct SegmentBatch {
-    /// What a batch does to the places of entries.
+    /// A batch's effect on the index of entries.
     enum Change: Equatable {
-        /// The place is where the record begins, from the batch's first byte on.
+        /// `place` is the record's offset within the batch.
         case entry(GroupID, LogIndex, place: Int, byteCount: Int)
         case movedEntry(GroupID, LogIndex, place: Int, byteCount: Int)
-        /// Entries from the index on are gone.
+        /// Removes the entries from the index on.
         case truncation(GroupID, LogIndex, place: Int)
-        /// Only entries from `oldest` to `last` are there.
+        /// Keeps only the entries from `oldest` to `last`.
         case bounds(GroupID, oldest: LogIndex, last: LogIndex, place: Int)
         case deletion(GroupID)
     }
@@ -27,7 +27,7 @@ struct SegmentBatch {
     private(set) var bytes = [UInt8](repeating: 0, count: Self.headBytes)
     private(set) var changes: [Change] = []
 
-    /// Buffers of more than this are given back after use.
+    /// Larger buffers are freed after use.
     private static let keptBytes = 4 << 20
 
     var isEmpty: Bool { self.bytes.count == Self.headBytes }
@@ -86,7 +86,7 @@ struct SegmentBatch {
         self.changes.append(.deletion(group))
     }
 
-    /// A record that is about the log, or about a group as a whole.
+    /// Adds a record whose body is one number.
     mutating func add(_ kind: SegmentRecord.Kind, _ group: GroupID = .cluster, number: UInt64) {
         var body: [UInt8] = []
         body.append(number: number)
@@ -97,7 +97,6 @@ struct SegmentBatch {
         self.add(kind.rawValue, detail: 0, group, body)
     }
 
-    /// A record of any kind.
     mutating func add(_ kind: UInt8, detail: UInt8, _ group: GroupID, _ body: [UInt8]) {
         let place = self.bytes.count
         self.begin(kind, detail: detail, group, length: body.count)
@@ -112,15 +111,15 @@ struct SegmentBatch {
         self.bytes.append(number: UInt16(truncatingIfNeeded: group.rawValue))
     }
 
-    /// Fills the record up; `seal` writes its checksum.
+    /// Pads the record; `seal` writes its checksum.
     private mutating func end(from place: Int) {
         let size = (self.bytes.count - place + 4 + 7) & ~7
         self.bytes.append(contentsOf: repeatElement(0, count: place + size - self.bytes.count))
     }
 
-    // MARK: The chain
+    // MARK: Checksum chain
 
-    /// Makes the bytes ready for their place in a segment, behind a record with that checksum.
+    /// Fills in the header and checksums for the given location, chained to the previous record's checksum.
     ///
     /// - Returns: the checksum of the last record.
     mutating func seal(_ place: BatchPlace, after previous: UInt32) -> UInt32 {
@@ -145,7 +144,7 @@ struct SegmentBatch {
     }
 }
 
-/// Where a batch lies: two batches never have the same place in one log.
+/// The location of a batch; unique within a log.
 struct BatchPlace: Equatable {
     var segment: SegmentHeader
     /// Its number in the segment, from 0 on.
@@ -153,8 +152,8 @@ struct BatchPlace: Equatable {
     /// Its first byte in the segment.
     var offset: Int
 
-    /// Vouches for the head of a batch alone. Depends on the directory, which no client knows, so that no payload can
-    /// look like a batch.
+    /// The checksum of a batch's header. It includes the directory ID, which no client knows, so no payload can forge a
+    /// batch.
     func checksum(length: Int) -> UInt32 {
         var checksum = CRC32C()
         checksum.add(self.segment.identity.directory)

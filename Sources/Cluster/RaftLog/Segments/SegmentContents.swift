@@ -1,22 +1,22 @@
 import RaftCore
 import StorageFiles
 
-/// What is found in the segments of a log. Reading it changes nothing; whoever goes on with the log opens it.
+/// The contents of a log's segments. `init(reading:)` changes nothing; `open` prepares the log for writing.
 struct SegmentContents {
     private(set) var replay: SegmentReplay
     private(set) var head: SegmentHead
     private(set) var oldest: UInt32
-    /// The bytes of the last segment, and where its newest batch begins; nil for one that has only its beginning.
+    /// The bytes of the last segment and the offset of its last batch, which is nil if it has only its checkpoint.
     private var newest: (bytes: [UInt8], batch: Int?)
-    /// The end of the last segment but one, and where it begins.
+    /// The footer of the next-to-last segment, and its offset.
     private var lastFooter: (file: any StorageFile, offset: Int, bytes: [UInt8])?
-    /// Older segments that do not say what is in them, and where they end.
+    /// Older segments that lack a footer, and where they end.
     private var unfinished: [SegmentHead] = []
 
-    /// No segment is larger, and places are counted in 32 bits.
+    /// The largest segment size; offsets have 32 bits.
     private static let sizeLimit = 1 << 31
 
-    /// A batch and its records, and where it begins.
+    /// A batch's records and offset.
     private struct Batch {
         var records: [SegmentRecord]
         var start: Int
@@ -24,7 +24,7 @@ struct SegmentContents {
 
     // MARK: Opening
 
-    /// Reads what is there and makes it durable; makes a log if there is none, unless it must exist.
+    /// Reads the log and makes what it read durable. Creates a log if there is none, unless it must exist.
     static func open(_ folder: SegmentFolder, _ options: RaftLogOptions) throws -> SegmentContents {
         try folder.folder.remove(SegmentName.new)
         let found = try SegmentContents(
@@ -36,7 +36,7 @@ struct SegmentContents {
             guard !options.mustExist else { throw folder.emptyError }
             return try SegmentContents(making: folder, cacheBytes: options.cacheBytes)
         }
-        // Only what is durable says which segments nobody needs, and what need not be found in the others.
+        // Sync first: segments may be deleted only on the strength of records that are durable.
         try contents.settle(folder, options.settling)
         for number in try folder.numbers() where number < contents.oldest {
             try folder.remove(number, mayReuse: false)
@@ -54,7 +54,7 @@ struct SegmentContents {
         self.newest = ([], nil)
     }
 
-    /// Reads what is there; nil if there is no segment.
+    /// Reads the log; nil if there is no segment.
     init?(reading folder: SegmentFolder, cacheBytes: Int, lastOnly: Bool = false) throws {
         guard let newest = try folder.numbers().max() else { return nil }
         let (head, bytes, batches) = try Self.scan(newest, folder)
@@ -86,7 +86,7 @@ struct SegmentContents {
 
     // MARK: Reading
 
-    /// All batches of a segment, and where it can go on.
+    /// Returns all batches of a segment, and where to append next.
     private static func scan(
         _ number: UInt32,
         _ folder: SegmentFolder
@@ -137,7 +137,7 @@ struct SegmentContents {
         }
     }
 
-    /// Which segments the newest one needs, by its last word on that.
+    /// The oldest segment still needed, according to the last checkpoint or release record.
     private static func oldestSegment(_ batches: [Batch], _ bytes: [UInt8]) -> UInt64? {
         let kinds = [SegmentRecord.Kind.checkpoint.rawValue, SegmentRecord.Kind.release.rawValue]
         for batch in batches.reversed() {
@@ -154,7 +154,7 @@ struct SegmentContents {
         }
     }
 
-    /// Takes what the footer of an older segment says. Without one reads all of it.
+    /// Loads an older segment's index from its footer, or scans the segment if it has none.
     private mutating func load(_ number: UInt32, _ folder: SegmentFolder) throws {
         let file = try folder.open(number)
         let size = try file.byteCount()
@@ -180,10 +180,9 @@ struct SegmentContents {
 
     // MARK: Settling
 
-    /// Writes the last batch over itself and syncs it. All before it were synced before it was begun, but it may have
-    /// been read from the system's cache alone: the process that wrote it was killed within the sync, or the sync
-    /// failed. The same bytes at the same place are safe to write at any moment. Where the segment has only its
-    /// beginning, the same may be true of the end of the one before.
+    /// Rewrites the last batch in place and syncs it. Earlier batches were synced before it began, but this one may
+    /// exist only in the page cache, if its writer was killed during the sync or the sync failed. Rewriting the same
+    /// bytes is always safe. If the segment has only its checkpoint, the same applies to the previous segment's footer.
     private func settle(_ folder: SegmentFolder, _ settling: RaftLogOptions.Settling) throws {
         guard settling != .nothing, folder.isSynced else { return }
         let (bytes, batch) = self.newest

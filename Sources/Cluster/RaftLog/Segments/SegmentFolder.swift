@@ -1,11 +1,11 @@
 import StorageFiles
 
-/// The files of one log: makes, opens and removes them. The caller sees to it that two threads do not do so at once.
+/// Creates, opens and removes the files of one log. Not thread-safe.
 struct SegmentFolder {
     let folder: any StorageFolder
     let identity: LogIdentity
     let segmentBytes: Int
-    /// Whether new files are filled with zeros, so that blocks are there when entries come.
+    /// Whether new files are filled with zeros, so that their blocks are allocated in advance.
     let preallocates: Bool
     let isSynced: Bool
     let marksSyncs: Bool
@@ -24,15 +24,15 @@ struct SegmentFolder {
 
     func path(of segment: UInt32) -> String { "\(self.folder.path)/\(SegmentName.segment(segment))" }
 
-    /// Of all segments that are there, needed or not.
+    /// The numbers of all existing segments, needed or not.
     func numbers() throws(StorageError) -> [UInt32] { try self.folder.names().compactMap(SegmentName.number) }
 
-    /// That there is no segment, although there must be a log.
+    /// The error for a log that must exist but has no segment.
     var emptyError: RaftLogError {
         RaftLogError(.corrupted, "Expected a log in '\(self.folder.path)', but got no segment")
     }
 
-    /// That a segment is gone which must be there.
+    /// The error for a needed segment that is missing.
     func missingError(_ segment: UInt32) -> RaftLogError {
         RaftLogError(
             .corrupted,
@@ -40,16 +40,15 @@ struct SegmentFolder {
         )
     }
 
-    /// Opens a segment that must be there.
+    /// Opens a segment that must exist.
     func open(_ segment: UInt32) throws -> any StorageFile {
         guard let file = try self.folder.open(SegmentName.segment(segment)) else { throw self.missingError(segment) }
         return file
     }
 
-    /// Makes a segment with its first batch and room for so much more. It is there as a whole and durable, or not at
-    /// all.
+    /// Atomically and durably creates a segment with its checkpoint and `room` free bytes.
     func make(_ number: UInt32, _ checkpoint: inout SegmentBatch, room: Int) throws -> SegmentHead {
-        // However much there is to say of the groups, half of a usual segment is left.
+        // However large the checkpoint is, at least half a normal segment stays free.
         let begin = SegmentHeader.byteCount + checkpoint.bytes.count
         let byteCount = max(self.segmentBytes, begin + max(room, self.segmentBytes / 2))
         let header = SegmentHeader(number: UInt64(number), identity: self.identity, size: UInt64(byteCount))
@@ -78,13 +77,13 @@ struct SegmentFolder {
         )
     }
 
-    /// A file with room for so many bytes. What is in it does not matter: nothing of it fits into another segment.
+    /// Returns a file of the given size. Old contents are harmless: their checksums are invalid in another segment.
     private func blank(_ byteCount: Int) throws -> any StorageFile {
         if try self.folder.open(SegmentName.spare) != nil {
             try self.folder.rename(SegmentName.spare, to: SegmentName.new)
             if let file = try self.folder.open(SegmentName.new) {
                 try file.reserve(byteCount)
-                // One that had to hold a large write: whoever opens the log reads all of the last segment.
+                // Shrink a file that held a large write, because opening the log reads all of the last segment.
                 if try file.byteCount() > byteCount { try file.truncate(to: byteCount) }
                 return file
             }
@@ -99,7 +98,7 @@ struct SegmentFolder {
         return file
     }
 
-    /// Takes a segment away. It may come back after a power cut; whoever opens the log knows that it is not needed.
+    /// Removes a segment. It may reappear after a power cut; opening the log then removes it again.
     func remove(_ segment: UInt32, mayReuse: Bool) throws {
         let name = SegmentName.segment(segment)
         if mayReuse, try self.folder.open(SegmentName.spare) == nil, try self.folder.open(name) != nil {

@@ -1,15 +1,15 @@
 import Identifiers
 import RaftCore
 
-/// The last batch of a segment that has a successor: where the entries lie that were needed then. So opening a log
-/// reads little of all segments but the last.
+/// The last batch of a finished segment: an index of the entries that were live at the time. With it, opening the log
+/// reads only the last segment in full.
 enum SegmentFooter {
     private static let runBytes = 24
     private static let sealBytes = SegmentRecord.byteCount(ofBody: 8)
-    /// More than this is taken for damage.
+    /// A larger footer is treated as corruption.
     private static let byteLimit = 1 << 30
 
-    /// Writes the runs of each group, and that the segment is complete.
+    /// Adds each group's runs and the seal record.
     static func add(_ places: [(group: GroupID, runs: [EntryRun])], at offset: Int, to batch: inout SegmentBatch) {
         for (group, runs) in places {
             var body: [UInt8] = []
@@ -23,7 +23,7 @@ enum SegmentFooter {
         batch.add(.seal, number: UInt64(offset))
     }
 
-    /// Where the footer of a file of that size begins, by its last bytes; nil if there is none.
+    /// The footer's offset, read from the file's last bytes; nil if there is no footer.
     static func offset(in tail: UnsafeRawBufferPointer, ofFileWith byteCount: Int) -> Int? {
         let start = tail.count - Self.sealBytes
         guard start >= 4, let record = SegmentRecord(in: tail, at: start),
@@ -39,8 +39,8 @@ enum SegmentFooter {
     /// How many of a file's last bytes `offset(in:ofFileWith:)` needs.
     static let tailBytes = Self.sealBytes + 4
 
-    /// What a footer says, given with the four bytes before it; nil if it is not sound, or left over from an earlier
-    /// use of the file.
+    /// Decodes a footer, passed with the four bytes before it; nil if it is damaged or left over from an earlier use of
+    /// the file.
     static func decode(
         _ bytes: UnsafeRawBufferPointer,
         of segment: SegmentHeader,

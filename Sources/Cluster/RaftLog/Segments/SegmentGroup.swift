@@ -1,10 +1,10 @@
 import Identifiers
 import RaftCore
 
-/// A group as a segment has it: what is known of it, and from which entry on its entries are kept.
+/// A group's record in a segment: its status, and its oldest retained entry.
 struct SegmentGroup: Equatable {
     var status: GroupStatus
-    /// Below the first index of the log if entries are kept that the group itself does not need any more.
+    /// Below the log's first index if compacted entries are retained for an outside reader.
     var oldest: LogIndex
 
     private static let suffixBytes = 24
@@ -18,7 +18,7 @@ struct SegmentGroup: Equatable {
         return bytes
     }
 
-    /// - Throws: `.corrupted` for what no group can be, `.newerVersion` for what a newer release has written.
+    /// - Throws: `.corrupted` for an invalid record, `.newerVersion` for one written by a newer release.
     static func decode(_ bytes: UnsafeRawBufferPointer, of group: GroupID) throws(RaftLogError) -> SegmentGroup {
         guard bytes.count >= Self.suffixBytes else {
             throw RaftLogError(.corrupted, group: group, "Expected the record of a group, but got \(bytes.count) bytes")

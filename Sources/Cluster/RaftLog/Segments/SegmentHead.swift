@@ -1,21 +1,21 @@
 import RaftCore
 import StorageFiles
 
-/// The segment that takes what is written.
+/// The segment that is being appended to.
 struct SegmentHead {
     let name: String
     let file: any StorageFile
-    /// Where the next batch comes.
+    /// The location of the next batch.
     var place: BatchPlace
     /// The checksum of the last record.
     var checksum: UInt32
-    /// The size that the file has room for.
+    /// The allocated size of the file.
     let byteCount: Int
 
     var number: UInt32 { UInt32(truncatingIfNeeded: self.place.segment.number) }
     var room: Int { self.byteCount - self.place.offset }
 
-    /// Writes a batch behind the last one with one call, and syncs it unless told not to.
+    /// Appends a batch with one write, and syncs it if `isSynced`.
     mutating func append(_ batch: inout SegmentBatch, isSynced: Bool = true) throws {
         let checksum = batch.seal(self.place, after: self.checksum)
         try self.file.write(batch.bytes, at: self.place.offset)
@@ -32,19 +32,19 @@ struct SegmentHead {
         self.checksum = checksum
     }
 
-    /// Writes an empty batch behind the last one, which shows that the last one was synced: damage to it is then not
-    /// taken for a torn write. The mark is not synced, and the next batch overwrites it. If that batch followed it
-    /// instead, a power cut could lose the mark but keep the batch, which would look like damage.
+    /// Writes an empty batch after the last one to show that the last one was synced, so that damage to it is not
+    /// mistaken for a torn write. The marker is not synced, and the next batch overwrites it. If that batch followed it
+    /// instead, a power cut could lose the marker but keep the batch, which would look like corruption.
     func markSynced() {
         guard self.room >= SegmentBatch.headBytes else { return }
         var mark = SegmentBatch()
         _ = mark.seal(self.place, after: self.checksum)
-        // The batch is durable either way, and the next write meets a lasting failure.
+        // The batch is durable either way, and the next write will hit a persistent failure.
         try? self.file.write(mark.bytes, at: self.place.offset)
     }
 
-    /// Ends the segment, which has a successor: writes where the entries lie that are needed, and gives back the room
-    /// behind that. A full disk does not matter: whoever opens the log finds out by reading all of the segment.
+    /// Finishes a segment that has a successor: writes its footer and truncates the unused space. A full disk is
+    /// ignored, because opening the log scans a segment that has no footer.
     func finish(_ index: SegmentIndex, isSynced: Bool) throws {
         var footer = SegmentBatch()
         SegmentFooter.add(index.runs(in: self.number), at: self.place.offset, to: &footer)
@@ -59,14 +59,13 @@ struct SegmentHead {
     }
 }
 
-/// How the files of a log are called.
+/// The names of a log's files.
 enum SegmentName {
-    /// A segment that is being made.
+    /// A segment that is being created.
     static let new = "segment.new"
-    /// A file that is not needed any more, and whose blocks the next segment takes: writing over blocks that are there
-    /// already is faster than filling new ones.
+    /// An obsolete segment kept for reuse: overwriting allocated blocks is faster than allocating new ones.
     static let spare = "segment.spare"
-    /// Whoever holds it may use the log.
+    /// The lock file that gives exclusive use of the log.
     static let lock = "lock"
 
     private static let digits = 10

@@ -2,7 +2,7 @@ import Checksum
 import Identifiers
 import RaftCore
 
-/// The first 64 bytes of a segment: mark (8), version (4), zero (4), number (8), node (8), directory (8), size (8),
+/// The first 64 bytes of a segment: magic (8), version (4), zero (4), number (8), node (8), directory (8), size (8),
 /// zeros, checksum (4).
 struct SegmentHeader: Equatable {
     static let version: UInt32 = 1
@@ -12,7 +12,7 @@ struct SegmentHeader: Equatable {
 
     var number: UInt64
     var identity: LogIdentity
-    /// What the file was made to have room for. It is shorter only when it has a successor.
+    /// The allocated size. The file is shorter only once it has a successor.
     var size: UInt64
 
     func encode() -> [UInt8] {
@@ -32,7 +32,7 @@ struct SegmentHeader: Equatable {
         return bytes
     }
 
-    /// - Throws: `.corrupted` for what is no header, `.newerVersion` for a sound one of a newer release.
+    /// - Throws: `.corrupted` for an invalid header, `.newerVersion` for a valid one of a newer release.
     static func decode(_ bytes: UnsafeRawBufferPointer, of name: String) throws(RaftLogError) -> SegmentHeader {
         guard bytes.count >= Self.byteCount, bytes.number(at: 0, UInt64.self) == Self.mark else {
             throw RaftLogError(.corrupted, "Expected a segment of a log in '\(name)', but got other bytes")
@@ -61,7 +61,7 @@ struct SegmentHeader: Equatable {
 }
 
 extension [UInt8] {
-    /// Adds a number's bytes, lowest first.
+    /// Appends a number in little-endian order.
     @inline(__always)
     mutating func append(number: some FixedWidthInteger) {
         Swift.withUnsafeBytes(of: number.littleEndian) { self.append(contentsOf: $0) }

@@ -1,9 +1,9 @@
 import Identifiers
 import RaftCore
 
-/// Where the entries of all groups lie: a pure value, and about a thousandth of the log in size.
+/// The in-memory index of all groups' entries. About a thousandth of the log's size.
 struct SegmentIndex {
-    /// How much of a segment is needed.
+    /// The live data in a segment.
     private struct Use {
         var runs = 0
         var bytes = 0
@@ -12,11 +12,11 @@ struct SegmentIndex {
     /// The runs of a group, in order and without overlap.
     private struct Places {
         var runs: [EntryRun] = []
-        /// Where entries were taken out last. A run that begins before that may have old entries behind it, which would
-        /// be found in the place of new ones: it takes no more.
+        /// The location of the last truncation. A run that starts before it is not extended: stale entries may follow
+        /// it in the file, and a lookup would find those instead of the new ones.
         var barrier: (segment: UInt32, offset: Int) = (0, 0)
 
-        /// The first run of which `isBehind` does not hold; those of which it does come first.
+        /// Binary search for the first run for which `isBehind` is false.
         func position(_ isBehind: (EntryRun) -> Bool) -> Int {
             var (low, high) = (0, self.runs.count)
             while low < high {
@@ -33,7 +33,7 @@ struct SegmentIndex {
 
     private var places: [GroupID: Places] = [:]
     private var uses: [UInt32: Use] = [:]
-    /// What all entries take that are needed.
+    /// The total size of all live entries.
     private(set) var usedBytes = 0
 
     func isUsed(_ segment: UInt32) -> Bool { self.uses[segment] != nil }
@@ -48,7 +48,7 @@ struct SegmentIndex {
 
     // MARK: Changes
 
-    /// Follows a batch that begins at `offset` of a segment and is durable.
+    /// Applies a durable batch that starts at `offset` of a segment.
     mutating func apply(_ changes: [SegmentBatch.Change], segment: UInt32, offset: Int) {
         for change in changes {
             switch change {
@@ -98,7 +98,7 @@ struct SegmentIndex {
         self.note(place.segment, runs: begun, bytes: place.byteCount)
     }
 
-    /// Takes a run that is newer than all that is known of its entries.
+    /// Inserts a run, replacing older locations of its entries.
     mutating func insert(_ run: EntryRun, of group: GroupID) {
         self.remove(run.first.rawValue..<run.end.rawValue, of: group)
         self.withPlaces(of: group) { places in
@@ -107,7 +107,7 @@ struct SegmentIndex {
         self.note(run.segment, runs: 1, bytes: Int(run.bytes))
     }
 
-    /// Forgets the groups that are not among these.
+    /// Removes all groups except these.
     mutating func removeGroups(notIn groups: Set<GroupID>) {
         for group in self.places.keys where !groups.contains(group) { self.remove(group) }
     }
@@ -135,17 +135,17 @@ struct SegmentIndex {
         places.runs.replaceSubrange(lower..<upper, with: left)
     }
 
-    /// Changes a group's runs in place: a copy of them would cost more than the change.
+    /// Changes a group's runs in place, to avoid copying them.
     private mutating func withPlaces(of group: GroupID, _ body: (inout Places) -> Void) {
         body(&self.places[group, default: Places()])
     }
 
-    // MARK: Questions
+    // MARK: Queries
 
-    /// The oldest entry of a group that is needed.
+    /// A group's oldest live entry.
     func oldest(of group: GroupID) -> LogIndex? { self.places[group]?.runs.first?.first }
 
-    /// The last entry of a group behind which its entries take at most so many bytes; zero if all of them do.
+    /// The last entry to compact so that the group's entries take at most `maxBytes`; zero if they already do.
     func heaviest(of group: GroupID, maxBytes: Int) -> LogIndex {
         var bytes = 0
         for run in self.places[group]?.runs.reversed() ?? [] {
@@ -155,7 +155,7 @@ struct SegmentIndex {
         return .zero
     }
 
-    /// The runs that hold entries of the range, cut to it. Fewer if all of that is more than `maxBytes`.
+    /// The runs that cover the range, clamped to it. Stops early after `maxBytes`.
     func runs(of group: GroupID, from first: LogIndex, through last: LogIndex, maxBytes: Int = .max) -> [EntryRun] {
         guard let places = self.places[group], first <= last else { return [] }
         var found: [EntryRun] = []
@@ -178,7 +178,7 @@ struct SegmentIndex {
         }
     }
 
-    /// The first index of the range of which no place is known.
+    /// The first index in the range that has no known location.
     func firstGap(of group: GroupID, from first: LogIndex, through last: LogIndex) -> LogIndex? {
         var expected = first
         for run in self.runs(of: group, from: first, through: last) {

@@ -1,15 +1,15 @@
 import StorageFiles
 
-/// Compares a segment with its checksums, beside whoever appends to it: for a background scan.
+/// Verifies a segment's checksums for the background scan, concurrently with appends.
 struct SegmentInspection {
     let file: any StorageFile
     let name: String
-    /// What is behind this may be written at this moment; nil for a segment that has a successor.
+    /// Bytes from here on may be being written; nil for a segment that has a successor.
     let end: Int?
 
     private static let pieceBytes = 1 << 18
 
-    /// What is damaged, in words; nil if nothing is. `pause` is called after each piece with its size.
+    /// A description of the damage; nil if there is none. `pause` is called with the size of each chunk.
     func finding(_ pause: (_ bytes: Int) throws -> Void) throws -> String? {
         let size = try self.end ?? self.file.byteCount()
         var bytes: [UInt8] = []
@@ -25,7 +25,7 @@ struct SegmentInspection {
                 var scan = try SegmentScan(bytes, of: self.name)
                 var last: [SegmentRecord] = []
                 while let records = try scan.next(in: bytes) { last = records }
-                // A process that ended early has left no seal; then there are zeros behind the last batch.
+                // A process that crashed left no seal; the last batch is then followed by zeros.
                 let isWhole = scan.place.offset == bytes.count
                 let mayEndEarly = self.end == nil && last.last?.kind != SegmentRecord.Kind.seal.rawValue
                 guard !isWhole, !mayEndEarly else { return nil }

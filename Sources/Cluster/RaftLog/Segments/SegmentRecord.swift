@@ -2,35 +2,34 @@ import Checksum
 import Identifiers
 import RaftCore
 
-/// One record of a segment, as it lies in bytes:
+/// One record of a segment. Its layout:
 ///
-/// length of the body (4 bytes), kind (1), detail (1), group (2), body, zeros up to a multiple of eight, checksum (4).
+/// body length (4 bytes), kind (1), detail (1), group (2), body, zero padding to a multiple of eight, checksum (4).
 ///
-/// The checksum is over the record before it, by that one's own checksum, and over all that comes before it in this
-/// one. So each record vouches for its place, and can still be checked alone: the four bytes before it are all it
-/// takes. Numbers are little-endian.
+/// The checksum covers the previous record's checksum and this record's preceding bytes. So a record is valid only at
+/// its position in the chain, yet can be verified from just the four bytes before it. Numbers are little-endian.
 struct SegmentRecord {
     enum Kind: UInt8 {
-        /// Begins what is written and synced together; see `SegmentBatch`.
+        /// The header of a batch; see `SegmentBatch`.
         case batch = 1
         /// Begins the first batch of a segment, which has the records of all groups. Body: the number of the oldest
         /// segment that is needed (8).
         case checkpoint = 2
-        /// A group as it is from now on; see `SegmentGroup`.
+        /// A group's new status; see `SegmentGroup`.
         case group = 3
         /// Body: term, vote, commit index (8 each); the detail says whether there is a vote.
         case hardState = 4
         /// Body: index, term (8 each), payload; the detail is the entry's kind.
         case entry = 5
-        /// An entry that is in an older segment too, which is to go. Like `entry`.
+        /// An entry copied from an older segment so that it can be deleted. Same body as `entry`.
         case movedEntry = 6
-        /// Entries from an index (8) on are no more.
+        /// Removes the entries from an index (8) on.
         case truncation = 7
-        /// A group and all of it is no more.
+        /// Removes a group and its entries.
         case deletion = 8
         /// Segments before a number (8) are not needed.
         case release = 9
-        /// Where a group's entries lie in this segment; see `SegmentPlaces`.
+        /// The locations of a group's entries in this segment; see `SegmentFooter`.
         case places = 10
         /// Ends the last batch of a segment that has a successor. Body: where that batch begins (8).
         case seal = 11
@@ -52,7 +51,7 @@ struct SegmentRecord {
     /// The size of a record with a body of that size.
     static func byteCount(ofBody count: Int) -> Int { (Self.headerBytes + count + Self.checksumBytes + 7) & ~7 }
 
-    /// Reads the head of the record at `position`; nil if there cannot be one in these bytes.
+    /// Parses the header of the record at `position`; nil if the record does not fit in the bytes.
     init?(in bytes: UnsafeRawBufferPointer, at position: Int) {
         guard position >= 0, bytes.count - position >= Self.headerBytes + Self.checksumBytes else { return nil }
         let length = Int(bytes.number(at: position, UInt32.self))
@@ -66,7 +65,7 @@ struct SegmentRecord {
         self.end = position + size
     }
 
-    /// Whether the record is what was written behind the one before it. There must be four bytes before it.
+    /// Whether the checksum is valid. The four bytes before the record must be present.
     func isSound(in bytes: UnsafeRawBufferPointer) -> Bool {
         let previous = bytes.number(at: self.start - Self.checksumBytes, UInt32.self)
         return self.checksum(in: bytes, after: previous) == self.storedChecksum(in: bytes)
@@ -83,7 +82,7 @@ struct SegmentRecord {
         return checksum.value
     }
 
-    /// The entry's index and term; nil if the record is no entry.
+    /// The entry's index and term; nil if the record is not an entry.
     func entryPlace(in bytes: UnsafeRawBufferPointer) -> (index: LogIndex, term: Term)? {
         guard self.kind == Kind.entry.rawValue || self.kind == Kind.movedEntry.rawValue, self.body.count >= 16 else {
             return nil
@@ -92,7 +91,7 @@ struct SegmentRecord {
         return (LogIndex(bytes.number(at: start, UInt64.self)), Term(bytes.number(at: start + 8, UInt64.self)))
     }
 
-    /// The whole entry; nil if the record is none, or one of a kind that this release does not know.
+    /// The whole entry; nil if the record is not an entry, or its kind is unknown to this release.
     func entry(in bytes: UnsafeRawBufferPointer) -> LogEntry? {
         guard let (index, term) = self.entryPlace(in: bytes), let kind = EntryKind(rawValue: self.detail) else {
             return nil

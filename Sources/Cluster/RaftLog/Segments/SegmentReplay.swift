@@ -1,27 +1,27 @@
 import Identifiers
 import RaftCore
 
-/// What a log holds after the records of its segments: a pure value. Every record has the right checksum, but nothing
-/// else is taken for granted.
+/// The state of a log, rebuilt by replaying its segments' records. Their checksums have been verified, but their
+/// contents are not trusted.
 struct SegmentReplay {
     private(set) var groups: [GroupID: SegmentGroup] = [:]
     private(set) var index = SegmentIndex()
     private(set) var caches: LogCaches
     /// The number of the oldest segment that is needed.
     private(set) var oldestSegment: UInt64 = 0
-    /// The last segment says that there is another one behind it.
+    /// Whether the last segment has a seal, which means that it should have a successor.
     private(set) var isSealed = false
-    /// Of the batch at hand.
+    /// The changes of the current batch.
     private var changes: [SegmentBatch.Change] = []
 
     init(cacheBytes: Int) { self.caches = LogCaches(bytesLimit: cacheBytes) }
 
-    /// Takes what the end of a sealed segment says of the entries in it.
+    /// Applies the footer of a sealed segment.
     mutating func apply(_ places: [(group: GroupID, runs: [EntryRun])]) {
         for (group, runs) in places { for run in runs { self.index.insert(run, of: group) } }
     }
 
-    /// Does what the records of a batch say.
+    /// Applies the records of one batch.
     mutating func apply(
         _ records: [SegmentRecord],
         in bytes: UnsafeRawBufferPointer,
@@ -112,7 +112,7 @@ struct SegmentReplay {
                 throw Self.damaged("a truncation from \(range)", "\(first)", record)
             }
             group.status.lastIndex = LogIndex(first.rawValue - 1)
-            // The entries that follow say it.
+            // The entries that follow set it.
             group.status.lastTerm = .zero
             self.changes.append(.truncation(record.group, first, place: place))
             self.caches.apply(LogTransaction.CacheChange(group: record.group, truncatedFrom: first))
@@ -120,7 +120,7 @@ struct SegmentReplay {
         }
     }
 
-    /// Every group's entries must be there, from the oldest one to the newest.
+    /// Checks that no group has a gap between its oldest and newest entries.
     func check() throws(RaftLogError) {
         for (group, held) in self.groups.sorted(by: { $0.key < $1.key }) {
             let status = held.status

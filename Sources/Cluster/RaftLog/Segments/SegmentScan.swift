@@ -1,18 +1,18 @@
 import RaftCore
 
-/// Goes through a segment's batches in order, and judges where they end.
+/// Iterates over a segment's batches and finds where the valid ones end.
 struct SegmentScan {
     let header: SegmentHeader
     private let name: String
     /// Where the next batch is, or will be.
     private(set) var place: BatchPlace
-    /// The checksum of the last record, on which the next one builds.
+    /// The checksum of the last record, to which the next one is chained.
     private(set) var checksum: UInt32
 
-    /// The first eight bytes of every head of a batch: its length, kind and zeros.
+    /// The first eight bytes of every batch header: its length, kind and zeros.
     private static let mark: UInt64 = 12 | UInt64(SegmentRecord.Kind.batch.rawValue) << 32
 
-    /// Begins at the first batch of a segment's bytes. The name is for messages.
+    /// Starts at the segment's first batch. The name is used in error messages.
     init(_ bytes: UnsafeRawBufferPointer, of name: String) throws(RaftLogError) {
         self.header = try SegmentHeader.decode(bytes, of: name)
         self.name = name
@@ -20,9 +20,9 @@ struct SegmentScan {
         self.checksum = bytes.number(at: SegmentHeader.byteCount - 4, UInt32.self)
     }
 
-    /// The records of the next batch; nil if there is none that was written to its end.
+    /// The records of the next batch; nil if there is no complete one.
     ///
-    /// - Throws: `.corrupted` if it was written to its end once, for there are later ones.
+    /// - Throws: `.corrupted` if the batch is incomplete but later ones exist.
     mutating func next(in bytes: UnsafeRawBufferPointer) throws(RaftLogError) -> [SegmentRecord]? {
         guard let length = Self.length(in: bytes, at: self.place) else {
             try self.refuseDamage(in: bytes, at: self.place.offset)
@@ -49,7 +49,8 @@ struct SegmentScan {
         return records
     }
 
-    /// What follows the head of a batch, if it is the one of that place. The bytes begin at `start` of the segment.
+    /// The length after the batch header at `place`; nil if there is no valid header for that location. `bytes` start
+    /// at offset `start` of the segment.
     private static func length(in bytes: UnsafeRawBufferPointer, from start: Int = 0, at place: BatchPlace) -> Int? {
         let position = place.offset - start
         guard position + SegmentBatch.headBytes <= bytes.count, bytes.number(at: position, UInt64.self) == Self.mark,
@@ -60,8 +61,8 @@ struct SegmentScan {
         return length
     }
 
-    /// Whether the bytes from `start` of a segment on have the head of one of its batches at `offset`, which goes on to
-    /// their end.
+    /// Whether a valid batch header is at `offset` and its batch extends to the end of `bytes`, which start at offset
+    /// `start` of the segment.
     static func isLastBatch(
         at offset: Int,
         of segment: SegmentHeader,
@@ -74,7 +75,8 @@ struct SegmentScan {
         return Self.length(in: bytes, from: start, at: place) == bytes.count - (offset - start) - SegmentBatch.headBytes
     }
 
-    /// A batch that is not whole is the newest one, which nobody was told of; or it was synced, for another came later.
+    /// An incomplete last batch is a torn write that was never acknowledged. If a later batch exists, it was synced and
+    /// is corrupt.
     private func refuseDamage(in bytes: UnsafeRawBufferPointer, at offset: Int) throws(RaftLogError) {
         guard let later = self.laterBatch(in: bytes) else { return }
         let record = SegmentRecord(in: bytes, at: offset)

@@ -2,26 +2,25 @@ import Identifiers
 import RaftCore
 import StorageFiles
 
-/// A log's groups and entries in segments: everything is appended to the last one, and the first ones go when nothing
-/// in them is needed. Used by one thread at a time, the one that has the turn of a `SegmentRaftLog`, but for what says
-/// otherwise.
+/// Stores a log's groups and entries in segments. It appends to the last one and deletes the oldest when they hold no
+/// live entries. Unless noted otherwise, only the thread that has the `SegmentRaftLog`'s turn may use it.
 final class SegmentStore {
     private let folder: SegmentFolder
-    /// Keeps others from the log until it is closed.
+    /// The file lock, held until the log is closed.
     private var hold: (any Sendable & AnyObject)?
     private let retention: (@Sendable (GroupID) -> LogIndex?)?
     private var head: SegmentHead
     private var batch = SegmentBatch()
-    /// Where the batch lies that was committed last and is not published yet.
+    /// The location of the batch that is committed but not yet published.
     private var committed: (segment: UInt32, offset: Int)?
-    /// From where on entries are kept, of groups that the batch changes in that.
+    /// The new oldest retained entry of each group for which the batch changes it.
     private var newOldest: [GroupID: LogIndex] = [:]
-    /// The size of the last batch: as much again must be possible soon.
+    /// The size of the last batch, used to estimate the next.
     private var lastBytes = 0
-    /// A segment with nothing but damaged entries that are needed: they cannot be moved.
+    /// A segment whose only live entries are damaged, and so cannot be moved.
     private var damagedSegment: UInt32?
 
-    /// Guards what follows, which changes only with the turn.
+    /// Guards the following properties. Only the thread that has the turn changes them.
     private let lock = LogLock()
     /// The number of the oldest segment.
     private var oldest: UInt32
@@ -34,14 +33,13 @@ final class SegmentStore {
     private var unsound: UInt32 = 0
     private var files: [UInt32: any StorageFile]
 
-    /// So many files stay open, and those that somebody reads.
+    /// The limit on cached open files, not counting those being read.
     private static let openFilesLimit = 16
-    /// Entries moved beside a write, at least, in bytes.
+    /// The minimum number of bytes to move per maintenance step.
     private static let movedBytes = 256 << 10
-    /// Segments of which nothing is needed may take as much as all that is needed, and so many segments more.
+    /// Garbage may take as much space as the live entries, plus this many segments.
     private static let spareSegments = 4
 
-    /// - Parameter contents: what opening the log has found.
     init(
         _ folder: SegmentFolder,
         _ contents: SegmentContents,
@@ -58,10 +56,10 @@ final class SegmentStore {
         self.written = (contents.head.number, contents.head.place.offset)
     }
 
-    /// Ends the work on the files; nothing is called afterwards. After a failure nothing may be written any more.
+    /// Closes the store. After a failure (`isSound` is false) it writes nothing more.
     func close(isSound: Bool) {
         defer { self.hold = nil }
-        // Shows that all before it was synced: damage of the newest batch is not taken for one that was cut short.
+        // An empty batch shows that the last one was synced, so damage to it is not mistaken for a torn write.
         guard isSound, self.head.room >= SegmentBatch.headBytes else { return }
         var end = SegmentBatch()
         try? self.head.append(&end, isSynced: self.folder.isSynced)
@@ -69,7 +67,7 @@ final class SegmentStore {
 
     // MARK: Transactions
 
-    /// Adds what an accepted write changes to the batch; `status` is the group after it.
+    /// Adds an accepted write to the batch; `status` is the group's status after it.
     func write(_ write: LogWrite, _ plan: GroupHead.Plan, _ status: GroupStatus) {
         let isReplaced = write.snapshot != nil || write.stateGeneration != nil
         if isReplaced {
@@ -87,9 +85,9 @@ final class SegmentStore {
         if !isReplaced, plan.changesRecord { self.batch.add(status.hardState, of: write.group) }
     }
 
-    /// Adds a group that is new, or whose first entries are not needed any more.
+    /// Adds the record of a new or compacted group.
     func save(_ status: GroupStatus) {
-        // Nobody can want what is not there any more.
+        // Retention cannot bring back entries that are already gone.
         let wanted = self.retention?(status.group) ?? status.firstIndex
         let oldest = min(status.firstIndex, max(self.oldest(of: status), wanted))
         self.newOldest[status.group] = oldest
@@ -105,7 +103,7 @@ final class SegmentStore {
     func commit(_ heads: [GroupID: GroupHead]) throws {
         guard !self.batch.isEmpty else { return }
         self.lastBytes = self.batch.bytes.count
-        // What makes room later must always be possible, also on a full disk.
+        // Keep a reserve, so that the compaction that frees space can be written even on a full disk.
         let hasEntries = self.batch.changes.contains { if case .entry = $0 { true } else { false } }
         let reserve = hasEntries || self.newOldest.isEmpty ? self.folder.segmentBytes / 64 : 0
         if self.head.room < self.lastBytes + reserve { try self.makeWay(heads, room: self.lastBytes + reserve) }
@@ -115,14 +113,14 @@ final class SegmentStore {
         self.committed = (self.head.number, offset)
     }
 
-    /// Forgets the batch.
+    /// Discards the batch.
     func rollback() {
         self.batch.removeAll()
         self.newOldest = [:]
         self.committed = nil
     }
 
-    /// Follows the last commit. Called with the log's lock, so that whoever reads sees all of it or nothing.
+    /// Makes the last commit visible. Called under the log's lock, so readers see it atomically.
     func publish() {
         guard let (segment, offset) = self.committed else { return }
         let end = self.head.place.offset
@@ -131,20 +129,20 @@ final class SegmentStore {
             self.written = (segment, end)
         }
         self.batch.removeAll()
-        // Damaged entries may be among those that are not needed any more.
+        // Compaction may have discarded the damaged entries.
         if !self.newOldest.isEmpty { self.damagedSegment = nil }
         self.newOldest = [:]
         self.committed = nil
     }
 
-    /// From which entry on the group's entries are kept.
+    /// The group's oldest retained entry.
     private func oldest(of status: GroupStatus) -> LogIndex {
         min(status.firstIndex, self.newOldest[status.group] ?? self.index.oldest(of: status.group) ?? status.firstIndex)
     }
 
     // MARK: Reading
 
-    /// The term of an entry, which may be of the batch.
+    /// The term of an entry, which may be in the current batch.
     func term(of index: LogIndex, in status: GroupStatus) throws -> Term {
         for case .entry(let group, index, let place, _) in self.batch.changes.reversed() where group == status.group {
             let found = self.batch.bytes.withUnsafeBytes { bytes in
@@ -159,7 +157,7 @@ final class SegmentStore {
         return entry.term
     }
 
-    /// What reads a range that must be there, up to a size. Called from any thread.
+    /// A reader for a range that must exist, up to a size. Called from any thread.
     func reader(of status: GroupStatus, from first: LogIndex, through last: LogIndex, maxBytes: Int) throws
         -> EntryReader
     {
@@ -172,7 +170,7 @@ final class SegmentStore {
         }
     }
 
-    /// From which entry on the group's entries can be read, although the group itself may not need them any more.
+    /// The group's oldest readable entry, which may already be compacted.
     func oldestKept(of status: GroupStatus) -> LogIndex {
         self.lock.withLock { min(status.firstIndex, self.index.oldest(of: status.group) ?? status.firstIndex) }
     }
@@ -207,14 +205,14 @@ final class SegmentStore {
         }
     }
 
-    /// Of the first segment from `next` on that is still needed.
+    /// The inspection of the first live segment from `next` on.
     private func inspection(from next: inout UInt32) throws -> SegmentInspection? {
         try self.lock.withLock {
             next = max(next, self.oldest)
             guard next <= self.written.segment else { return nil }
             let end = next == self.written.segment ? self.written.end : nil
             let file = try self.file(of: next)
-            // One that is open can still be read when it is deleted. Of the last one the next write finds that.
+            // An open file stays readable after it is deleted, so check. For the last segment the next write does that.
             guard end != nil || file.isInPlace() else { throw self.folder.missingError(next) }
             return SegmentInspection(file: file, name: self.folder.path(of: next), end: end)
         }
@@ -238,7 +236,7 @@ final class SegmentStore {
         return file
     }
 
-    /// Whether nobody reads the segment at this moment, nor writes to it.
+    /// Whether no reader or writer is using the segment.
     private func isUnread(_ segment: UInt32) -> Bool {
         guard var object: AnyObject = self.files.removeValue(forKey: segment) else { return true }
         let isUnread = isKnownUniquelyReferenced(&object)
@@ -248,7 +246,7 @@ final class SegmentStore {
 
     // MARK: Maintenance
 
-    /// Whether the head should make way before a write has to wait for that.
+    /// Whether to roll over to a new segment now, so that no write has to wait for it.
     private var isHeadFull: Bool {
         let size = self.folder.segmentBytes
         return self.head.room < max(size / 16, min(size / 4, 2 * self.lastBytes))
@@ -256,18 +254,18 @@ final class SegmentStore {
 
     private var isOldestUnused: Bool { self.oldest < self.head.number && !self.index.isUsed(self.oldest) }
 
-    /// Whether so much is not needed that the little in the oldest segment is better moved: at worst every entry is
-    /// written twice. Otherwise a group that sleeps would keep what all others have written since.
+    /// Whether there is enough garbage to justify moving the oldest segment's live entries; at worst every entry is
+    /// written twice. Otherwise an idle group would pin everything that the others have written since.
     private var holdsGarbage: Bool {
         let sealed = Int(self.head.number - self.oldest)
         guard sealed > Self.spareSegments, self.damagedSegment != self.oldest else { return false }
         return (sealed - Self.spareSegments) * self.folder.segmentBytes > 2 * self.index.usedBytes
     }
 
-    /// Whether there is work that need not be done before writers are told.
+    /// Whether there is maintenance to do. It runs after the writers have their outcomes.
     var isMaintenanceDue: Bool { self.isHeadFull || self.isOldestUnused || self.holdsGarbage }
 
-    /// Does some of that work.
+    /// Performs one maintenance step.
     func maintain(_ heads: [GroupID: GroupHead]) throws {
         if self.isHeadFull {
             try self.makeWay(heads, room: 0)
@@ -278,15 +276,15 @@ final class SegmentStore {
         }
     }
 
-    /// What is left of a repair after one of its steps.
+    /// The state of a repair after a step.
     enum Repair {
         case done
         case goesOn
-        /// For groups to let go of entries that cannot be read (`burden`).
+        /// Waits for groups to compact past their unreadable entries (`burden`).
         case waits
     }
 
-    /// A step towards a log without the segments that were found damaged. They go as all do, from the oldest on.
+    /// One step towards removing the damaged segments. Like all segments, they are removed oldest first.
     func repair(_ heads: [GroupID: GroupHead]) throws -> Repair {
         let unsound = self.lock.withLock { self.unsound }
         guard self.oldest <= unsound else { return .done }
@@ -302,8 +300,7 @@ final class SegmentStore {
         return .goesOn
     }
 
-    /// Goes on in a new segment, also when the disk is full, if only the first one is not needed any more, or can be
-    /// made so.
+    /// Rolls over to a new segment. On a full disk, first frees the oldest segment if it is unused or can be emptied.
     private func makeWay(_ heads: [GroupID: GroupHead], room: Int) throws {
         do {
             try self.advance(heads, room: room)
@@ -314,8 +311,8 @@ final class SegmentStore {
         }
     }
 
-    /// Moves what is needed of the oldest segment, if the head has room for it: a group that sleeps does not keep the
-    /// others from writing.
+    /// Moves the oldest segment's live entries if the head has room, so that an idle group cannot block the others'
+    /// writes.
     private func vacateOldest() throws -> Bool {
         guard self.oldest < self.head.number else { return false }
         var moved = SegmentBatch()
@@ -325,7 +322,7 @@ final class SegmentStore {
         return self.isOldestUnused
     }
 
-    /// Goes on in a new segment, which begins with all that is known of the groups.
+    /// Starts a new segment with a checkpoint of all groups.
     private func advance(_ heads: [GroupID: GroupHead], room: Int) throws {
         guard room < 1 << 30, self.head.number < .max else {
             throw RaftLogError(.invalidWrite, "Expected at most 1 GiB in one write, but got \(room) bytes")
@@ -348,7 +345,7 @@ final class SegmentStore {
         try self.removeSegments(before: needed)
     }
 
-    /// Writes down that the first segments are not needed, and takes them away.
+    /// Records that the oldest segments are no longer needed, and removes them.
     private func release() throws {
         let needed = (self.oldest..<self.head.number).first { self.index.isUsed($0) } ?? self.head.number
         var batch = SegmentBatch()
@@ -366,17 +363,17 @@ final class SegmentStore {
                 self.oldest += 1
                 return (segment, isUnread)
             }
-            // Who still reads the file must not find another segment in it.
+            // A file that is still being read must not be reused for another segment.
             try self.folder.remove(segment, mayReuse: isUnread)
         }
     }
 
-    /// Appends some entries of the oldest segment again.
+    /// Copies some live entries from the oldest segment to the head.
     private func moveOldest(_ heads: [GroupID: GroupHead]) throws {
         var moved = SegmentBatch()
         self.addOldest(to: &moved)
         guard !moved.isEmpty else {
-            // The log goes on as it is, until the group is told that nobody can have these (`burden`).
+            // Leave the log as it is until the group compacts past these unreadable entries (`burden`).
             self.damagedSegment = self.oldest
             return
         }
@@ -391,7 +388,7 @@ final class SegmentStore {
         self.lock.withLock { self.index.apply(changes, segment: self.head.number, offset: offset) }
     }
 
-    /// Takes entries that can be read. Whoever needs another one is told when it is read.
+    /// Adds the readable entries, and records the unreadable ones as damaged.
     private func addOldest(to batch: inout SegmentBatch) {
         let limit = max(Self.movedBytes, 4 * self.lastBytes)
         for (group, runs) in self.index.runs(in: self.oldest) {

@@ -2,12 +2,11 @@ package import Identifiers
 package import RaftCore
 import StorageFiles
 
-/// The log of a node that does not run, for people who look at it. Nothing in its files changes, so it can be looked at
-/// before somebody decides what to do with it.
+/// Read-only access to the log of a stopped node, for inspection before an operator decides what to do.
 package struct StoppedLog {
     private let folder: SegmentFolder
     private let replay: SegmentReplay
-    /// Keeps a node from starting meanwhile.
+    /// The file lock, which keeps a node from starting meanwhile.
     private let hold: any Sendable & AnyObject
 
     /// - Throws: what would keep a node from opening the log, or `.locked` if one has it open.
@@ -25,7 +24,7 @@ package struct StoppedLog {
         }
     }
 
-    /// What there is of each group, in ascending order.
+    /// The status of each group, in ascending order.
     package var groups: [GroupStatus] { self.replay.groups.values.map(\.status).sorted { $0.group < $1.group } }
 
     /// As `DurableLog.entries(of:from:through:maxBytes:)`, for a range that the group has.
