@@ -1,9 +1,10 @@
 package import Identifiers
 
-/// A change of the members of a group (Raft thesis, chapter 4).
+/// A membership change (Raft thesis, chapter 4).
 ///
-/// A change of one voter is applied at once unless the transition asks otherwise; every other change enters a joint
-/// configuration first, in which majorities of the old and the new voters must agree, and leaves it by a second entry.
+/// A change of one voter is applied directly unless the transition says otherwise. Any other change first enters a
+/// joint configuration, in which majorities of both the old and the new voters must agree, and leaves it with a second
+/// entry.
 package struct ConfigurationChange: Hashable, Sendable {
     /// What happens to one node.
     package enum Operation: UInt8, Hashable, Sendable {
@@ -14,7 +15,6 @@ package struct ConfigurationChange: Hashable, Sendable {
         case addLearner = 3
     }
 
-    /// One node and what happens to it.
     package struct Step: Hashable, Sendable {
         package var operation: Operation
         package var node: NodeID
@@ -27,11 +27,12 @@ package struct ConfigurationChange: Hashable, Sendable {
 
     /// How the change takes effect.
     package enum Transition: UInt8, Hashable, Sendable {
-        /// Directly where a single step allows it, otherwise joint and left by the leader.
+        /// Directly if it is a single step; otherwise through a joint configuration that the leader leaves
+        /// automatically.
         case automatic = 0
-        /// Always joint, left by the leader.
+        /// Always through a joint configuration, which the leader leaves automatically.
         case jointImplicit = 1
-        /// Always joint, left when the host proposes `leaveJoint`.
+        /// Always through a joint configuration, which is left when the host proposes `leaveJoint`.
         case jointExplicit = 2
     }
 
@@ -51,7 +52,7 @@ package struct ConfigurationChange: Hashable, Sendable {
 
     var leavesJoint: Bool { self.transition == .automatic && self.steps.isEmpty }
 
-    /// Whether the change enters a joint configuration, and if so whether the leader leaves it by itself.
+    /// Whether the change enters a joint configuration, and if so whether the leader leaves it automatically.
     var joint: (isNeeded: Bool, autoLeave: Bool) {
         switch self.transition {
         case .automatic: (self.steps.count > 1, self.steps.count > 1)
@@ -61,7 +62,7 @@ package struct ConfigurationChange: Hashable, Sendable {
     }
 }
 
-/// Why a change of members cannot be made.
+/// Why a membership change is invalid.
 package enum ConfigurationChangeError: Error, Hashable, Sendable {
     case alreadyJoint
     case notJoint
@@ -72,7 +73,7 @@ package enum ConfigurationChangeError: Error, Hashable, Sendable {
     case tooManyMembers
     /// The entry's payload is not a change.
     case malformed
-    /// The members are known as of a later entry already.
+    /// The membership already reflects a later entry.
     case superseded
 }
 
@@ -92,8 +93,7 @@ extension ConfigurationChange {
         return bytes
     }
 
-    /// The payload of an entry of kind `configurationChange`; nil when the change has not exactly one step or is
-    /// joint.
+    /// The payload of an entry of kind `configurationChange`; nil unless the change is a single, non-joint step.
     package func encodedAsSingleChange() -> [UInt8]? {
         guard self.steps.count == 1, self.transition == .automatic else { return nil }
         var bytes: [UInt8] = [Self.version]
@@ -109,7 +109,7 @@ extension ConfigurationChange {
         }
     }
 
-    /// Reads the change out of an entry.
+    /// Decodes the change from an entry.
     ///
     /// - Throws: `malformed` when the entry is of another kind or its payload is not a change.
     package init(of entry: LogEntry) throws(ConfigurationChangeError) {

@@ -1,8 +1,8 @@
 import Identifiers
 
-/// Carries out a change of members on a configuration and the progress kept for each member.
+/// Applies a membership change to a configuration and to the members' progress.
 ///
-/// It works on copies; a change that cannot be made changes nothing.
+/// It works on copies, so an invalid change has no effect.
 struct ConfigurationChanger {
     private(set) var configuration: ClusterConfiguration
     private(set) var peers: [PeerProgress]
@@ -35,7 +35,7 @@ struct ConfigurationChanger {
         guard NodeSet.differenceCount(before, self.configuration.voters) <= 1 else { throw .moreThanOneVoterChanged }
     }
 
-    /// Makes the present voters the outgoing half and changes the incoming one.
+    /// Makes the current voters the outgoing half and changes the incoming one.
     mutating func enterJoint(
         _ steps: [ConfigurationChange.Step],
         autoLeave: Bool
@@ -124,7 +124,7 @@ struct ConfigurationChanger {
     private mutating func track(_ node: NodeID, isLearner: Bool) {
         let next = max(self.lastIndex, LogIndex(1))
         var progress = PeerProgress(id: node, next: next, inflight: self.inflight, isLearner: isLearner)
-        // Otherwise the next check of the quorum could depose the leader before the newcomer had a chance to answer.
+        // Otherwise the next quorum check could depose the leader before the new member has had a chance to respond.
         progress.isRecentlyActive = true
         let position = self.peers.firstIndex { $0.id > node } ?? self.peers.count
         self.peers.insert(progress, at: position)

@@ -1,8 +1,8 @@
 import Identifiers
 
-/// The append requests sent to one follower that it has not answered, oldest first.
+/// The unacknowledged append requests to one follower, oldest first.
 ///
-/// A ring that grows with need up to the limit, so that a large limit costs nothing.
+/// The ring buffer grows on demand, so a large limit costs nothing.
 struct InflightWindow: Sendable {
     private struct Request {
         var lastIndex: LogIndex
@@ -23,7 +23,7 @@ struct InflightWindow: Sendable {
 
     var isFull: Bool { self.count >= self.maxCount || self.bytes >= self.maxBytes }
 
-    /// Notes a request whose last entry is `lastIndex`; indexes only rise. Callers check `isFull` first.
+    /// Records a request whose last entry is `lastIndex`, which must increase. Callers check `isFull` first.
     mutating func add(lastIndex: LogIndex, bytes: Int) {
         if self.count == self.ring.count { self.grow() }
         self.ring[(self.start + self.count) % self.ring.count] = Request(lastIndex: lastIndex, bytes: bytes)

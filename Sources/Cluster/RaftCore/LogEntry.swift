@@ -4,9 +4,9 @@ package import Identifiers
 package enum EntryKind: UInt8, Hashable, Sendable {
     /// Bytes for the state machine; empty for the entry a new leader commits first.
     case normal = 0
-    /// A change of one member in its first encoding.
+    /// A change of a single member, in the older encoding.
     case configurationChange = 1
-    /// A change of any number of members, joint if need be.
+    /// A change of any number of members, through a joint configuration if needed.
     case configurationChangeV2 = 2
 }
 
@@ -40,7 +40,7 @@ package struct HardState: Hashable, Sendable {
     }
 }
 
-/// The members of a group, joint while a change is under way (Raft thesis, section 4.3). Lists are sorted and unique.
+/// A group's membership, which is joint during a change (Raft thesis, section 4.3). Lists are sorted and unique.
 package struct ClusterConfiguration: Hashable, Sendable {
     package var voters: [NodeID]
     package var learners: [NodeID]
@@ -48,7 +48,7 @@ package struct ClusterConfiguration: Hashable, Sendable {
     package var votersOutgoing: [NodeID]
     /// Voters of the outgoing half that become learners when the joint configuration is left.
     package var learnersNext: [NodeID]
-    /// Whether the leader leaves the joint configuration by itself.
+    /// Whether the leader leaves the joint configuration automatically.
     package var autoLeave: Bool
 
     package init(
@@ -66,7 +66,7 @@ package struct ClusterConfiguration: Hashable, Sendable {
     }
 }
 
-/// What a snapshot stands for: everything up to `index`, and the members at that point.
+/// The last entry that a snapshot covers, and the membership at that point.
 package struct SnapshotMetadata: Hashable, Sendable {
     package var index: LogIndex
     package var term: Term

@@ -2,17 +2,17 @@ package import Identifiers
 
 /// Why a member had to stop. It takes no further input; its host raises an alarm and ends the process or the replica.
 package enum RaftFault: Error, Hashable, Sendable {
-    /// The storage could not read what it must have.
+    /// The storage could not read data that it must have.
     case storageFailed(String)
-    /// A leader says more is committed than this log holds: entries that were acknowledged are lost.
+    /// The leader's commit index is beyond this log: acknowledged entries were lost.
     case acknowledgedEntriesLost(acknowledged: LogIndex, lastIndex: LogIndex)
     /// A leader wants to replace an entry that is committed here.
     case committedEntryReplaced(index: LogIndex, commit: LogIndex)
 }
 
-/// The whole log as the core sees it: storage, what is on its way there, and how far it is committed and applied.
+/// The whole log as the core sees it: stored and unstable entries, and the commit and applied indexes.
 ///
-/// `applied <= applying <= committed <= lastIndex` holds at all times.
+/// `applied <= applying <= committed <= lastIndex` always holds.
 struct LogView {
     let storage: any RaftStorage
     private(set) var unstable: UnstableLog
@@ -94,7 +94,7 @@ struct LogView {
         }
     }
 
-    /// The highest entry at or below `index` whose term is at most `term`: the best guess where two logs part.
+    /// The highest entry at or below `index` whose term is at most `term`: the best guess for where two logs diverge.
     mutating func lastEntry(at index: LogIndex, withTermAtMost term: Term) -> EntryID {
         var index = index
         while index > .zero {
@@ -138,8 +138,8 @@ struct LogView {
     /// Appends a leader's own entry; its index must be the next one.
     mutating func append(_ entry: LogEntry) { self.unstable.append(entry) }
 
-    /// Takes over a leader's entries if they connect to this log (Raft paper, figure 2, steps 2 to 5), and returns the
-    /// last index that is known to match; nil if they do not connect.
+    /// Appends a leader's entries if the preceding entry matches (Raft paper, figure 2, steps 2 to 5). Returns the last
+    /// index known to match, or nil on a mismatch.
     mutating func append(_ request: AppendRequest) -> LogIndex? {
         guard self.matches(request.previous) else { return nil }
         let lastNew = request.previous.index + request.entries.count
@@ -155,8 +155,8 @@ struct LogView {
         return lastNew
     }
 
-    /// The first entry that is not in this log: past its end, or with another term. Entries that match are never
-    /// touched, so a delayed short request cannot cut off what came after it.
+    /// The first entry that is not in this log: past its end, or with a different term. Matching entries are never
+    /// touched, so a delayed short request cannot truncate later ones.
     private mutating func firstNew(in entries: [LogEntry]) -> Int? {
         guard let first = entries.first else { return nil }
         if first.index > self.lastIndex || self.plantedDefects.contains(.truncatesOnMatch) { return 0 }
@@ -212,7 +212,7 @@ struct LogView {
         self.isApplyingPaused = self.applyingBytes >= self.maxApplyingBytes || isCutShort
     }
 
-    /// Notes what the state machine acknowledged; what it was not told to apply is not believed.
+    /// Records the state machine's acknowledgement, capped at the commit index.
     mutating func applied(to index: LogIndex, bytes: Int) {
         let index = min(index, self.committed)
         self.applied = max(self.applied, index)

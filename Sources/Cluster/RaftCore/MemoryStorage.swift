@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// A storage in memory, for tests, simulation and benchmarks.
+/// In-memory storage for tests, simulation and benchmarks.
 package final class MemoryStorage: RaftStorage {
     package private(set) var hardState: HardState
     /// The newest snapshot; its metadata says where the log begins.
@@ -25,7 +25,7 @@ package final class MemoryStorage: RaftStorage {
         self.init(snapshot: Snapshot(metadata: SnapshotMetadata(configuration: configuration)))
     }
 
-    /// A copy that shares nothing with this one: what a disk holds at a moment.
+    /// A deep copy, which models the disk's contents at one moment.
     package func copy() -> MemoryStorage {
         let copy = MemoryStorage(snapshot: self.latestSnapshot, hardState: self.hardState)
         copy.log = self.log
@@ -63,15 +63,14 @@ package final class MemoryStorage: RaftStorage {
 
     package func snapshot() -> Snapshot { self.latestSnapshot }
 
-    /// Stores the hard state.
     package func set(_ hardState: HardState) { self.hardState = hardState }
 
     /// Stores the members as of the applied index, for the next start.
     package func set(_ configuration: ClusterConfiguration) { self.configuration = configuration }
 
-    /// Stores entries; what stands at or after the first one's index is replaced.
+    /// Stores entries, replacing any at or after the first one's index.
     ///
-    /// Entries that were compacted away meanwhile are skipped. A gap is a fault of the caller.
+    /// Entries that were compacted meanwhile are skipped. A gap is a bug in the caller.
     package func append(_ entries: [LogEntry]) {
         guard let last = entries.last, last.index > self.compacted.index else { return }
         let fresh = entries.drop { $0.index <= self.compacted.index }
@@ -82,7 +81,7 @@ package final class MemoryStorage: RaftStorage {
         self.log.append(contentsOf: fresh)
     }
 
-    /// Replaces everything by a snapshot received from the leader; an older one than the present is ignored.
+    /// Installs a snapshot from the leader, unless it is older than the current one.
     package func install(_ snapshot: Snapshot) {
         guard snapshot.id.index > self.latestSnapshot.id.index else { return }
         self.latestSnapshot = snapshot
@@ -97,7 +96,7 @@ package final class MemoryStorage: RaftStorage {
         if snapshot.id.index > self.compacted.index { self.compacted = snapshot.id }
     }
 
-    /// Remembers a snapshot of the host's own state machine at `index`, so that the log up to it may go.
+    /// Records a snapshot of the host's state machine at `index`, so that the log can be compacted up to there.
     package func makeSnapshot(at index: LogIndex, configuration: ClusterConfiguration, data: [UInt8] = []) {
         guard index > self.latestSnapshot.id.index, let term = try? self.term(of: index) else { return }
         let metadata = SnapshotMetadata(index: index, term: term, configuration: configuration)

@@ -6,7 +6,7 @@ package enum ReplicationState: UInt8, Hashable, Sendable {
     case probe
     /// It matches: requests are pipelined within the limits.
     case replicate
-    /// It needs a snapshot, which is on its way: no requests.
+    /// A snapshot is being sent: no requests.
     case snapshot
 }
 
@@ -20,7 +20,7 @@ package enum ReplicationState: UInt8, Hashable, Sendable {
 /// ```
 struct PeerProgress: Sendable {
     let id: NodeID
-    /// The highest entry known to be durable there and equal to ours.
+    /// The highest entry known to be durable on the member and to match the leader's.
     var match: LogIndex = .zero
     /// The next entry to send; always above `match`.
     var next: LogIndex
@@ -29,15 +29,15 @@ struct PeerProgress: Sendable {
     private(set) var state = ReplicationState.probe
     /// The index of the snapshot under way.
     private(set) var pendingSnapshot: LogIndex = .zero
-    /// Heard from since the last check of the quorum.
+    /// Whether it has responded since the last quorum check.
     var isRecentlyActive = false
-    /// No more requests until an answer or a heartbeat's answer arrives.
+    /// No more requests are sent until an append or heartbeat response arrives.
     var isFlowPaused = false
     var inflight: InflightWindow
     var isLearner: Bool
     /// The newest read this member has confirmed in this term.
     var confirmedRead: UInt64 = 0
-    /// Whether it has taken the offer to sleep.
+    /// Whether it has accepted the offer to sleep.
     var isAsleep = false
 
     init(id: NodeID, next: LogIndex, inflight: InflightWindow, isLearner: Bool) {
@@ -49,7 +49,7 @@ struct PeerProgress: Sendable {
 
     var isPaused: Bool { self.state == .snapshot || self.isFlowPaused }
 
-    /// Forgets everything at the start of a term.
+    /// Resets the progress at the start of a term.
     mutating func reset(next: LogIndex, match: LogIndex) {
         self.match = match
         self.next = next
@@ -67,7 +67,7 @@ struct PeerProgress: Sendable {
     }
 
     mutating func becomeProbe() {
-        // After a snapshot the entries up to it are there, even if the acknowledgement is still under way.
+        // After a snapshot the follower has the entries up to it, even if its acknowledgement has not arrived yet.
         let start = self.state == .snapshot ? max(self.match, self.pendingSnapshot) : self.match
         self.change(to: .probe)
         self.next = start.next
@@ -88,7 +88,7 @@ struct PeerProgress: Sendable {
 
     mutating func abandonSnapshot() { self.pendingSnapshot = .zero }
 
-    /// Notes that a request with entries up to `lastIndex` was sent; they are expected to arrive.
+    /// Records a sent request, optimistically assuming that it arrives.
     mutating func sent(count: Int, bytes: Int) {
         switch self.state {
         case .replicate:
@@ -104,12 +104,13 @@ struct PeerProgress: Sendable {
         }
     }
 
-    /// Whether telling this commit index could move the follower's: not if one was sent that commits all it may have.
+    /// Whether sending this commit index could advance the follower's. It cannot if the last one sent already covers
+    /// all entries that the follower may have.
     func canRaiseCommit(to index: LogIndex) -> Bool {
         index > self.sentCommit && self.sentCommit < self.next.previous
     }
 
-    /// Takes an acknowledgement; false when it tells nothing new.
+    /// Records an acknowledgement; false if it is stale.
     mutating func acknowledge(_ index: LogIndex) -> Bool {
         guard index > self.match else { return false }
         self.match = index
@@ -118,7 +119,7 @@ struct PeerProgress: Sendable {
         return true
     }
 
-    /// Takes a rejection of the entry before `next`; false when it is out of date.
+    /// Handles a rejected append; false if the rejection is stale.
     mutating func stepBack(rejected: LogIndex, hint: LogIndex) -> Bool {
         if self.state == .replicate {
             guard rejected > self.match else { return false }
@@ -126,7 +127,7 @@ struct PeerProgress: Sendable {
             self.sentCommit = min(self.sentCommit, self.next.previous)
             return true
         }
-        // Probes are sent one at a time, so an answer to anything else is old.
+        // Probes are sent one at a time, so any other response is stale.
         guard self.next.previous == rejected else { return false }
         self.next = max(min(rejected, hint.next), self.match.next)
         self.sentCommit = min(self.sentCommit, self.next.previous)
@@ -135,7 +136,7 @@ struct PeerProgress: Sendable {
     }
 }
 
-/// What a host may know about one member's progress.
+/// One member's replication progress, for the host.
 package struct PeerStatus: Hashable, Sendable {
     package let id: NodeID
     package let match: LogIndex
@@ -145,7 +146,7 @@ package struct PeerStatus: Hashable, Sendable {
     package let isPaused: Bool
     package let isRecentlyActive: Bool
     package let pendingSnapshot: LogIndex
-    /// Append requests without an answer.
+    /// Unacknowledged append requests.
     package let inflightCount: Int
     package let isInflightFull: Bool
 

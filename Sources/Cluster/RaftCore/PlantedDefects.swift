@@ -1,5 +1,4 @@
-/// Classic mistakes that can be switched on to prove that the simulator notices them. Only the simulator sets any; a
-/// server has no way to.
+/// Classic Raft bugs that can be injected to prove that the simulator detects them. Only the simulator can set them.
 package struct PlantedDefects: OptionSet, Hashable, Sendable {
     package let rawValue: UInt32
 
@@ -7,7 +6,7 @@ package struct PlantedDefects: OptionSet, Hashable, Sendable {
 
     /// The vote is left out of the hard state that is made durable.
     package static let voteNotPersisted = Self(rawValue: 1 << 0)
-    /// A vote leaves before it is durable.
+    /// A vote is sent before it is durable.
     package static let voteSentBeforePersisted = Self(rawValue: 1 << 1)
     /// Followers acknowledge entries before they are durable.
     package static let entriesAcknowledgedBeforePersisted = Self(rawValue: 1 << 2)
@@ -15,7 +14,7 @@ package struct PlantedDefects: OptionSet, Hashable, Sendable {
     package static let ownEntriesCountedBeforePersisted = Self(rawValue: 1 << 3)
     /// Reads are confirmed before an entry of the leader's own term is committed.
     package static let readsBeforeCommitInTerm = Self(rawValue: 1 << 4)
-    /// A candidate leads as soon as others are a quorum, although its own vote and term are not durable.
+    /// A candidate becomes leader on the votes of others, before its own vote and term are durable.
     package static let leadsBeforeOwnVotePersisted = Self(rawValue: 1 << 5)
     /// A follower replaces its log from the first entry of a request on, even where they match.
     package static let truncatesOnMatch = Self(rawValue: 1 << 6)
@@ -29,12 +28,12 @@ package struct PlantedDefects: OptionSet, Hashable, Sendable {
     package static let learnersInQuorum = Self(rawValue: 1 << 10)
     /// Votes are given to logs that lack entries.
     package static let votesForShorterLogs = Self(rawValue: 1 << 11)
-    /// Acknowledgements of the disk count although other entries took the place meanwhile.
+    /// Storage acknowledgements count even if their entries were overwritten meanwhile.
     package static let staleAcknowledgements = Self(rawValue: 1 << 12)
-    /// Nodes with an odd identifier take changes of members into account when they are appended.
+    /// Nodes with an odd ID apply membership changes when they are appended.
     package static let changesAppliedAtAppend = Self(rawValue: 1 << 13)
-    /// Heartbeats tell followers to commit what they may not hold in this form.
+    /// Heartbeats tell followers to commit entries that may not match the leader's.
     package static let heartbeatsCommitUnmatchedEntries = Self(rawValue: 1 << 14)
-    /// Messages of earlier terms are taken for those of the present one.
+    /// Messages of earlier terms are accepted as current.
     package static let staleTermsAccepted = Self(rawValue: 1 << 15)
 }

@@ -1,11 +1,11 @@
 import Identifiers
 
-/// The members, what is known about each, and the votes of an election.
+/// The membership, each member's progress, and the votes of an election.
 struct ProgressTracker: Sendable {
     private(set) var configuration: ClusterConfiguration
     /// One per member, sorted by id.
     var peers: [PeerProgress]
-    /// Answers of the present election, in order of arrival.
+    /// The responses in the current election, in order of arrival.
     private(set) var votes: [(node: NodeID, isGranted: Bool)] = []
     let emptyWindow: InflightWindow
     var plantedDefects: PlantedDefects = []
@@ -30,7 +30,6 @@ struct ProgressTracker: Sendable {
 
     subscript(node: NodeID) -> PeerProgress? { self.peers.first { $0.id == node } }
 
-    /// Who must agree.
     var quorum: JointQuorum {
         self.plantedDefects.isEmpty ? self.configuration.quorum : self.defectiveQuorum
     }
@@ -56,19 +55,19 @@ struct ProgressTracker: Sendable {
         LogIndex(self.quorum.committed { self[$0]?.match.rawValue })
     }
 
-    /// Whether the leader has heard from a quorum lately.
+    /// Whether the leader has recently heard from a quorum.
     var isQuorumActive: Bool {
         self.quorum.result { self[$0]?.isRecentlyActive } == .won
     }
 
     mutating func resetVotes() { self.votes = [] }
 
-    /// Notes an answer; a node's first one counts.
+    /// Records a vote; only a node's first response counts.
     mutating func record(_ isGranted: Bool, from node: NodeID) {
         if !self.votes.contains(where: { $0.node == node }) { self.votes.append((node, isGranted)) }
     }
 
-    /// Whether a member's grant has come.
+    /// Whether a member has granted its vote.
     func isGranted(by node: NodeID) -> Bool { self.votes.contains { $0.node == node && $0.isGranted } }
 
     var electionResult: VoteResult {

@@ -1,6 +1,5 @@
 package import Identifiers
 
-/// How a vote stands.
 package enum VoteResult: Hashable, Sendable {
     case pending
     case lost
@@ -16,7 +15,7 @@ package struct MajorityQuorum: Hashable, Sendable {
 
     package init(_ voters: [NodeID]) { self.voters = voters }
 
-    /// The number of voters that decide.
+    /// The size of a majority.
     package var size: Int { self.voters.count / 2 + 1 }
 
     /// The highest value that a majority has reached.
@@ -25,7 +24,7 @@ package struct MajorityQuorum: Hashable, Sendable {
     /// - Returns: `UInt64.max` for an empty set.
     package func committed(_ acknowledged: (NodeID) -> UInt64?) -> UInt64 {
         if self.voters.isEmpty { return .max }
-        // Insertion into a descending list: groups are small, and no call is allocated for a closure.
+        // Insertion sort into a descending list: groups are small, and this avoids a closure.
         var values: [UInt64] = []
         values.reserveCapacity(self.voters.count)
         for voter in self.voters {
@@ -37,7 +36,7 @@ package struct MajorityQuorum: Hashable, Sendable {
         return values[self.size - 1]
     }
 
-    /// How the vote stands.
+    /// Tallies the votes.
     ///
     /// - Parameter vote: a voter's answer, nil where there is none yet.
     package func result(_ vote: (NodeID) -> Bool?) -> VoteResult {
@@ -83,7 +82,7 @@ package struct JointQuorum: Hashable, Sendable {
 extension ClusterConfiguration {
     package var quorum: JointQuorum { JointQuorum(incoming: self.voters, outgoing: self.votersOutgoing) }
 
-    /// Whether a change is under way that needs majorities of both halves.
+    /// Whether a change is in progress that needs majorities of both halves.
     package var isJoint: Bool { !self.votersOutgoing.isEmpty }
 
     /// Every voter of either half, sorted.

@@ -1,20 +1,20 @@
 package import Identifiers
 
-/// How willing a member is to lead.
+/// A member's priority in elections.
 package enum ElectionPriority: Hashable, Sendable {
     /// Votes and stores, but never campaigns: for a third site that only completes a quorum.
     case never
     /// Waits that many election timeouts longer than rank 0 before it campaigns, so that lower ranks go first.
     case rank(UInt8)
-    /// Stands only when all others have had their turn and nobody leads, and takes leadership from nobody: for one who
-    /// cannot do a leader's work, but may be the only one whose log can win. It brings the others up to date, and
-    /// hands over.
+    /// Campaigns only after all others have had their chance and there is still no leader, and never accepts a
+    /// leadership transfer. For a member that cannot do a leader's work but may have the only log that can win: it
+    /// brings the others up to date and hands over.
     case lastResort
 
     /// The highest rank that makes a difference; higher ones are treated as this one.
     package static let largestRank: UInt8 = 8
 
-    /// Election timeouts that others have before this member stands.
+    /// How many election timeouts this member waits for the others before it campaigns.
     var turns: Int {
         switch self {
         case .never: 0
@@ -34,8 +34,8 @@ package struct RaftConfiguration: Sendable {
     package var group: GroupID
     package var incarnation: IncarnationID
 
-    /// Ticks without a leader's message before a follower campaigns, to which up to as many are added at random; also
-    /// the time in which a leader must hear from a quorum. At least 2, and more than `heartbeatTicks`.
+    /// Ticks without a message from the leader before a follower campaigns, plus up to as many again at random. Also
+    /// the time within which a leader must hear from a quorum. At least 2, and more than `heartbeatTicks`.
     package var electionTicks: Int = 10
     /// Ticks between a leader's heartbeats. At least 1.
     package var heartbeatTicks: Int = 1
@@ -49,16 +49,16 @@ package struct RaftConfiguration: Sendable {
     /// The index the state machine has applied durably; entries up to it are not handed out again.
     package var applied: LogIndex = .zero
 
-    /// The size an append request keeps to unless a single entry is larger.
+    /// The size limit of an append request, unless a single entry is larger.
     package var maxMessageBytes: Int = 1 << 20
-    /// The size of committed entries handed out and not yet acknowledged as applied, kept to unless a single entry is
+    /// The size limit of committed entries handed out and not yet acknowledged as applied, unless a single entry is
     /// larger.
     package var maxApplyingBytes: Int = 64 << 20
     /// Payload bytes a leader accepts beyond its commit index; a single larger proposal passes when there are none.
     package var maxUncommittedBytes: Int = 256 << 20
-    /// Append requests a leader sends to one follower without an answer.
+    /// The limit on unacknowledged append requests per follower.
     package var maxInflightMessages: Int = 256
-    /// Payload bytes a leader sends to one follower without an answer.
+    /// The limit on unacknowledged payload bytes per follower.
     package var maxInflightBytes: Int = 64 << 20
     /// Reads that may wait for their confirmation.
     package var maxPendingReads: Int = 65_536
@@ -68,19 +68,20 @@ package struct RaftConfiguration: Sendable {
 
     /// Conformance: ask for pre-votes before raising the term.
     package var preVote: Bool = true
-    /// Conformance: a leader that does not hear from a quorum steps down, and voters stand by a leader they hear.
+    /// Conformance: a leader that does not hear from a quorum steps down, and voters ignore candidates while they hear
+    /// from a leader.
     package var checkQuorum: Bool = true
     /// Conformance: a leader that is removed or demoted steps down once the change is applied.
     package var stepDownOnRemoval: Bool = true
-    /// Conformance: refuse membership changes while another is under way.
+    /// Conformance: refuse membership changes while another is in progress.
     package var validatesConfigurationChanges: Bool = true
-    /// Conformance: tell in votes what is committed. Members that are removed or demoted may be the only ones who know;
-    /// without being told the others could need their votes for ever.
+    /// Conformance: include the commit index in votes. Removed or demoted members may be the only ones that know it;
+    /// without it, the others could need their votes forever.
     package var sharesCommitInVotes: Bool = true
-    /// Conformance: pass proposals that arrive as messages on to the leader. A server routes them itself.
+    /// Conformance: forward proposals that arrive as messages to the leader. A server routes them itself.
     package var forwardsProposals: Bool = false
 
-    /// Mistakes to be made on purpose; empty but in the simulator, which proves itself by finding them.
+    /// Injected bugs; empty except in the simulator.
     package var plantedDefects: PlantedDefects = []
 
     package init(id: NodeID, group: GroupID = GroupID(1), incarnation: IncarnationID = IncarnationID(1)) {
@@ -89,7 +90,7 @@ package struct RaftConfiguration: Sendable {
         self.incarnation = incarnation
     }
 
-    /// The first reason why no member can run with these settings.
+    /// The first validation error, if any.
     func problem() -> String? {
         if self.id.rawValue == 0 { return "Expected a node id other than 0, but got 0" }
         if self.heartbeatTicks < 1 { return "Expected heartbeatTicks of at least 1, but got \(self.heartbeatTicks)" }
@@ -97,8 +98,8 @@ package struct RaftConfiguration: Sendable {
             return "Expected electionTicks above heartbeatTicks and at most 1048576, but got \(self.electionTicks)"
         }
         if !self.preVote, self.electionPriority.turns > 0 {
-            // Whoever may campaign early would raise the term again and again, and keep those behind it from their
-            // turn.
+            // A member that may campaign early would keep raising the term, so the higher ranks would never get their
+            // chance.
             return "Expected pre-votes with an election rank above 0, but got none"
         }
         let limits = [
@@ -113,6 +114,6 @@ package struct RaftConfiguration: Sendable {
 /// Why a member cannot start.
 package enum RaftStartError: Error, Hashable, Sendable {
     case invalidConfiguration(String)
-    /// What the storage holds contradicts itself, or could not be read.
+    /// The stored state is inconsistent or unreadable.
     case invalidStorage(String)
 }

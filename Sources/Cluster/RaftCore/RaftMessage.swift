@@ -13,7 +13,7 @@ package struct EntryID: Hashable, Sendable, CustomStringConvertible {
     package var description: String { "\(self.term)/\(self.index)" }
 }
 
-/// A state of the state machine that stands for all entries up to and including `metadata.index`.
+/// A state of the state machine that covers all entries up to and including `metadata.index`.
 package struct Snapshot: Hashable, Sendable {
     package var metadata: SnapshotMetadata
     /// What the receiver needs to obtain and install the state: for a small state machine the state itself, for a
@@ -38,7 +38,7 @@ package struct ReadRequestID: RawRepresentable, Hashable, Sendable, CustomString
     package var description: String { String(rawValue) }
 }
 
-/// What one member of a group tells another.
+/// A message between members of a group.
 package struct RaftMessage: Hashable, Sendable {
     package var group: GroupID
     package var incarnation: IncarnationID
@@ -65,9 +65,8 @@ package struct RaftMessage: Hashable, Sendable {
         self.body = body
     }
 
-    /// The kinds of message with what each carries.
     package enum Body: Hashable, Sendable {
-        /// Entries a follower passes on to its leader. Sent only where the configuration says so.
+        /// Entries that a follower forwards to its leader, if the configuration allows it.
         case proposal([LogEntry])
         case appendRequest(AppendRequest)
         case appendResponse(AppendResponse)
@@ -83,7 +82,7 @@ package struct RaftMessage: Hashable, Sendable {
         case transferRequest(to: NodeID)
         /// Asks the leader for an index at which a read is linearizable.
         case readIndexRequest(ReadRequestID)
-        /// The answer; no index when the leader cannot serve the read.
+        /// The response; the index is nil if the leader cannot serve the read.
         case readIndexResponse(ReadRequestID, index: LogIndex?)
     }
 }
@@ -101,7 +100,7 @@ package struct AppendRequest: Hashable, Sendable {
     }
 }
 
-/// The answer to an append request or a snapshot.
+/// The response to an append request or a snapshot.
 package struct AppendResponse: Hashable, Sendable {
     /// Accepted: the highest index now known to match the leader's log. Rejected: the `previous` index refused.
     package var index: LogIndex
@@ -125,7 +124,7 @@ package enum ElectionPhase: UInt8, Hashable, Sendable {
 package struct VoteRequest: Hashable, Sendable {
     package var phase: ElectionPhase
     package var lastEntry: EntryID
-    /// The old leader asked for this election, so voters do not insist on it.
+    /// The old leader requested this election, so voters grant it even though they hear from a leader.
     package var isTransfer: Bool
     /// The last entry the candidate knows to be committed.
     package var committed: EntryID
@@ -143,12 +142,11 @@ package struct VoteRequest: Hashable, Sendable {
     }
 }
 
-/// The answer to a vote request.
 package struct VoteResponse: Hashable, Sendable {
     package var phase: ElectionPhase
     package var isGranted: Bool
-    /// The last entry named in the request. A candidate that restarted with a shorter log and stands in the same term
-    /// again must not count a vote given to its longer log.
+    /// The last entry named in the request. A candidate that restarted with a shorter log and campaigns in the same
+    /// term again must not count a vote given to its longer log.
     package var lastEntry: EntryID
     /// The last entry the voter knows to be committed.
     package var committed: EntryID
@@ -161,15 +159,14 @@ package struct VoteResponse: Hashable, Sendable {
     }
 }
 
-/// The leader's sign of life.
 package struct Heartbeat: Hashable, Sendable {
     /// The commit index, never beyond what the receiver has acknowledged.
     package var commit: LogIndex
     /// What the receiver has acknowledged in this term. One whose log is shorter has lost durable entries.
     package var acknowledged: LogIndex
-    /// The newest read the answer will confirm; a number the leader made, zero for none.
+    /// The newest read that the response will confirm, numbered by the leader; zero for none.
     package var readID: UInt64
-    /// Whether a receiver that has all up to `commit`, and nothing more, may sleep.
+    /// Whether a receiver whose log ends exactly at `commit` may sleep.
     package var offersSleep: Bool
 
     package init(commit: LogIndex, acknowledged: LogIndex = .zero, readID: UInt64 = 0, offersSleep: Bool = false) {
@@ -180,12 +177,12 @@ package struct Heartbeat: Hashable, Sendable {
     }
 }
 
-/// The answer to a heartbeat; unasked, the word that a follower has woken.
+/// The response to a heartbeat. Sent unsolicited, it signals that a follower has woken.
 package struct HeartbeatResponse: Hashable, Sendable {
     package var readID: UInt64
     /// The `acknowledged` index of the heartbeat when the receiver no longer has that entry: it lost durable data.
     package var lostAcknowledged: LogIndex?
-    /// Whether the sender has taken the offer to sleep.
+    /// Whether the sender has accepted the offer to sleep.
     package var isAsleep: Bool
 
     package init(readID: UInt64 = 0, lostAcknowledged: LogIndex? = nil, isAsleep: Bool = false) {
@@ -199,7 +196,7 @@ extension RaftMessage {
     /// Terms and indexes beyond this are refused, so that arithmetic on them cannot overflow.
     static let largestNumber: UInt64 = 1 << 62
 
-    /// Whether the numbers in the message are possible at all. A message that is not is ignored.
+    /// Whether the message's numbers are plausible. Other messages are ignored.
     var isWellFormed: Bool {
         guard self.term.rawValue < Self.largestNumber else { return false }
         switch self.body {

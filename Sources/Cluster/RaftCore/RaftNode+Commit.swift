@@ -1,9 +1,9 @@
 import Identifiers
 
-/// What is committed and applied (Raft paper, sections 5.3 and 5.4.2).
+/// Committing and applying entries (Raft paper, sections 5.3 and 5.4.2).
 extension RaftNode {
-    /// Raises the commit index to what a quorum holds, but only up to an entry of the present term: entries of earlier
-    /// terms are committed by what follows them, never by counting.
+    /// Advances the commit index to what a quorum holds, but only to an entry of the current term. Entries of earlier
+    /// terms are committed indirectly, never by counting replicas.
     mutating func advanceCommit() -> Bool {
         let index = self.tracker.committed
         guard index > self.log.committed else { return false }
@@ -19,7 +19,7 @@ extension RaftNode {
         self.log.applied(to: index, bytes: bytes)
         let isSettled = self.log.applied >= self.pendingChangeIndex
         guard self.tracker.configuration.autoLeave, isSettled, self.role == .leader else { return }
-        // Refused while leadership is handed over; then it is tried again with the next applied entry, here or there.
+        // Refused during a leadership transfer; this or the next leader retries with the next applied entry.
         _ = try? self.proposeConfigurationChange(.leaveJoint)
     }
 }

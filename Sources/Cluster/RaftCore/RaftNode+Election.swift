@@ -18,19 +18,19 @@ extension RaftNode {
         self.failReads()
     }
 
-    /// Whether the node is a voter, as far as it knows, with a state of its own.
+    /// Whether the node is a voter, as far as it knows, and is not waiting to install a snapshot.
     var isPromotable: Bool {
         guard let own = self.tracker[self.id] else { return false }
         return !own.isLearner && !self.log.hasPendingSnapshot
     }
 
-    /// Whether the node may stand for election by itself.
+    /// Whether the node may campaign.
     var mayLead: Bool { self.isPromotable && self.electionPriority != .never }
 
     mutating func startCampaign(isTransfer: Bool) {
         guard self.role != .leader, self.mayLead else { return }
         if isTransfer, self.electionPriority == .lastResort { return }
-        // A member whose committed changes are not applied does not know who votes.
+        // A member with unapplied membership changes does not know who the voters are.
         guard !self.hasUnappliedChange() else { return }
         if self.configuration.preVote, !isTransfer {
             self.becomePreCandidate()
@@ -50,7 +50,7 @@ extension RaftNode {
         let committed = self.sharedCommit()
         for voter in self.tracker.configuration.allVoters {
             if voter == self.id {
-                // The own vote counts like every other: once it is durable.
+                // Its own vote counts like any other: once it is durable.
                 let granted = VoteResponse(phase: phase, isGranted: true, lastEntry: last)
                 self.sendAfterPersist(.voteResponse(granted), to: self.id, term: term)
             } else {
@@ -65,7 +65,7 @@ extension RaftNode {
         }
     }
 
-    /// Whether a change of members is committed but not applied.
+    /// Whether a membership change is committed but not applied.
     private mutating func hasUnappliedChange() -> Bool {
         var from = self.log.applied.next
         while from <= self.log.committed {
@@ -122,11 +122,11 @@ extension RaftNode {
         guard entry.index > self.log.committed, entry.term > .zero, self.role != .leader else { return }
         guard self.log.matches(entry) else { return }
         self.log.commit(to: entry.index)
-        // With a change among what is committed now, the voters this campaign asks may not be the right ones.
+        // If a membership change is now committed, this campaign may be asking the wrong voters.
         if self.role != .follower, self.hasUnappliedChange() { self.becomeFollower(term: self.term, leader: nil) }
     }
 
-    /// Whether a log that ends so holds at least all that may be committed here (Raft paper, section 5.4.1).
+    /// Whether a log that ends with `other` is at least as up to date as this one (Raft paper, section 5.4.1).
     private mutating func isUpToDate(_ other: EntryID) -> Bool {
         if self.has(.votesForShorterLogs) { return true }
         let own = self.log.lastEntry()
@@ -142,7 +142,7 @@ extension RaftNode {
         }
         guard response.phase == expected else { return .ignored(.wrongRole) }
         if response.isGranted {
-            // A grant must be for this very campaign: its term, and the log that stands behind it.
+            // A grant must be for this campaign: the same term and the same last entry.
             let asked = expected == .preVote ? Term(self.term.rawValue + 1) : self.term
             guard term == asked, response.lastEntry == self.log.lastEntry() else { return .ignored(.staleTerm) }
         }
@@ -158,8 +158,8 @@ extension RaftNode {
         case .won where expected == .preVote:
             self.standForElection(isTransfer: false)
         case .won where !self.tracker.isGranted(by: self.id) && !self.has(.leadsBeforeOwnVotePersisted):
-            // Others are a quorum without this node, but its own vote is not durable: a crash would take the term back
-            // while its entries are on their way, and the next life could lead the same term with others.
+            // The others form a quorum, but this node's own vote is not durable yet. A crash could lose the term while
+            // its entries are in flight, and after a restart it could lead the same term with different entries.
             break
         case .won:
             self.becomeLeader()
@@ -186,7 +186,7 @@ extension RaftNode {
     }
 
     private mutating func becomePreCandidate() {
-        // Neither term nor vote change: whoever cannot win disturbs nobody.
+        // Neither term nor vote changes, so a node that cannot win disturbs nobody.
         self.failReads()
         self.tracker.resetVotes()
         self.role = .preCandidate
@@ -208,7 +208,7 @@ extension RaftNode {
             self.tracker.peers[own].becomeReplicate()
             self.tracker.peers[own].isRecentlyActive = true
         }
-        // Any entry may be a change of members that is not applied yet, so none is proposed before all are.
+        // Any entry may be an unapplied membership change, so none is proposed until all are applied.
         self.pendingChangeIndex = self.log.lastIndex
         // Only an entry of its own term tells a leader what is committed (Raft paper, sections 5.4.2 and 8). It has no
         // payload, so no limit refuses it.

@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// What a host or an operator may look at.
+/// A member's state, for the host and for operators.
 package struct RaftStatus: Hashable, Sendable {
     package var id: NodeID
     package var group: GroupID
@@ -21,7 +21,6 @@ package struct RaftStatus: Hashable, Sendable {
 }
 
 extension RaftNode {
-    /// The node's state at a glance.
     package var status: RaftStatus {
         RaftStatus(
             id: self.id,
@@ -41,9 +40,9 @@ extension RaftNode {
         )
     }
 
-    /// Checks what must hold between any two inputs. Cheap enough to call after every step in tests and drills.
+    /// Checks the invariants that hold between inputs. Cheap enough to call after every step in tests.
     ///
-    /// - Returns: one sentence per violation; none when the node is sound.
+    /// - Returns: one sentence per violation.
     package mutating func checkInvariants() -> [String] {
         var violations: [String] = []
         func expect(_ condition: Bool, _ sentence: @autoclosure () -> String) {

@@ -1,13 +1,13 @@
 import Identifiers
 
-/// Changes of the members (Raft thesis, chapter 4). A change takes effect when its entry is applied.
+/// Membership changes (Raft thesis, chapter 4). A change takes effect when its entry is applied.
 extension RaftNode {
-    /// Makes the change that a committed entry asks for. The host calls it for every applied entry of a configuration
-    /// kind, in the order of the log, and stores the result with its applied index.
+    /// Applies the membership change of a committed entry. The host calls this for every applied configuration entry,
+    /// in log order, and stores the result with its applied index.
     ///
-    /// - Returns: the members from now on.
-    /// - Throws: when the change cannot be made; then nothing changed, in the same way on every member. `superseded`
-    ///   when the entry was applied before.
+    /// - Returns: the new membership.
+    /// - Throws: if the change is invalid, which every member decides alike; nothing changes then. `superseded` if the
+    ///   entry was applied before.
     @discardableResult
     package mutating func applyConfigurationChange(
         _ entry: LogEntry
@@ -23,8 +23,8 @@ extension RaftNode {
         return self.tracker.configuration
     }
 
-    /// Follows the members of a state machine that a received snapshot is about to replace. The node itself goes by
-    /// those of the snapshot; but what the host stores until it is installed must fit the applied index.
+    /// Tracks the membership of a state machine that a received snapshot is about to replace. The node itself uses the
+    /// snapshot's membership, but until it is installed, what the host stores must match its applied index.
     private mutating func applySupersededChange(
         _ entry: LogEntry
     ) throws(ConfigurationChangeError) -> ClusterConfiguration {
@@ -34,9 +34,9 @@ extension RaftNode {
         return changed
     }
 
-    /// What members come to by a committed change, without following it: for a host that looks ahead.
+    /// The membership after a committed change, without applying it; for a host that looks ahead.
     ///
-    /// - Throws: when the change cannot be made.
+    /// - Throws: if the change is invalid.
     package func members(
         _ members: ClusterConfiguration,
         after entry: LogEntry

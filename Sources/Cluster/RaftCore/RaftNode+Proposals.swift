@@ -4,8 +4,8 @@ import Identifiers
 extension RaftNode {
     /// Appends a payload to the leader's log.
     ///
-    /// - Returns: the entry's place. It is committed if and only if an entry of that index *and* term is handed out as
-    ///   committed; after a change of leader another entry may take the place.
+    /// - Returns: the entry's ID. It is committed if and only if an entry of that index *and* term is handed out as
+    ///   committed; after a change of leader another entry may replace it.
     @discardableResult
     package mutating func propose(_ payload: [UInt8]) throws(ProposalRejection) -> EntryID {
         try self.propose(CollectionOfOne(payload))
@@ -13,7 +13,7 @@ extension RaftNode {
 
     /// Appends several payloads at once, which costs one message per follower instead of one per payload.
     ///
-    /// - Returns: the place of the last one; the others are right before it. An empty list returns the log's end.
+    /// - Returns: the ID of the last one; the others directly precede it. An empty list returns the log's end.
     @discardableResult
     package mutating func propose(_ payloads: some Collection<[UInt8]>) throws(ProposalRejection) -> EntryID {
         if let rejection = self.proposalRejection { throw rejection }
@@ -33,7 +33,7 @@ extension RaftNode {
         return EntryID(term: self.term, index: index)
     }
 
-    /// Appends a change of members to the leader's log. It takes effect when it is applied.
+    /// Appends a membership change to the leader's log. It takes effect when it is applied.
     ///
     /// - Parameter asSingleChange: use the older encoding for one node; only for a change of one step.
     @discardableResult
@@ -54,7 +54,7 @@ extension RaftNode {
         return entry.id
     }
 
-    /// Why a proposal would be refused now, whatever it says; nil when it would be taken.
+    /// Why any proposal would be refused now; nil if it would be accepted.
     package var proposalRejection: ProposalRejection? {
         if let fault = self.fault { return .stopped(fault) }
         guard self.role == .leader else { return .notLeader(leader: self.leader) }
@@ -63,7 +63,7 @@ extension RaftNode {
         return nil
     }
 
-    /// Why a change of members cannot be proposed now.
+    /// Why a membership change cannot be proposed now.
     private func rejection(of change: ConfigurationChange) -> ProposalRejection? {
         guard self.configuration.validatesConfigurationChanges else { return nil }
         if self.pendingChangeIndex > self.log.applied { return .changeInProgress(index: self.pendingChangeIndex) }
@@ -78,9 +78,9 @@ extension RaftNode {
         }
     }
 
-    /// Takes entries that arrived as a message: appended by the leader, passed on by a follower where that is allowed.
+    /// Handles proposals that arrived as a message: the leader appends them, a follower forwards them if allowed.
     ///
-    /// A change of members that cannot be proposed now becomes an empty entry, since its sender waits for an index.
+    /// A membership change that cannot be proposed now becomes an empty entry, since its sender waits for an index.
     mutating func handleProposal(_ proposed: [LogEntry], from sender: NodeID) -> StepOutcome {
         guard self.role == .leader else {
             guard self.configuration.forwardsProposals, self.role == .follower, let leader = self.leader else {
@@ -116,14 +116,14 @@ extension RaftNode {
         return .handled
     }
 
-    /// A leader that cannot commit must not fill its memory. Entries without payload always pass: the no-op of a new
-    /// leader and the end of a joint configuration are what may free the group.
+    /// Bounds the memory of a leader that cannot commit. Empty entries always pass, because a new leader's no-op or the
+    /// end of a joint configuration may be what unblocks the group.
     private func mayAppend(payloadBytes: Int) -> Bool {
         if payloadBytes == 0 || self.uncommittedBytes == 0 { return true }
         return payloadBytes <= self.configuration.maxUncommittedBytes - self.uncommittedBytes
     }
 
-    /// Appends entries that carry their place already.
+    /// Appends entries that already have their term and index.
     mutating func appendOwn(_ entries: [LogEntry]) {
         self.log.reserve(entries.count)
         for entry in entries {

@@ -4,7 +4,7 @@ import Identifiers
 struct ReadQueue: Sendable {
     /// A read at the leader.
     struct Read: Sendable {
-        /// A number the leader made; it rises with every read. Requests are never told apart by what a client chose.
+        /// An increasing number assigned by the leader, so that correctness never depends on IDs chosen by clients.
         var id: UInt64
         var index: LogIndex
         var request: ReadRequestID
@@ -15,7 +15,7 @@ struct ReadQueue: Sendable {
     var waiting: [Read] = []
     /// Reads at the leader that came before it committed an entry of its term.
     var held: [(request: ReadRequestID, requester: NodeID)] = []
-    /// Reads of this node that another node leads.
+    /// Reads that this node has forwarded to the leader.
     var forwarded: [ReadRequestID] = []
     var lastID: UInt64 = 0
     var isBroadcastNeeded = false
@@ -28,8 +28,8 @@ struct ReadQueue: Sendable {
 
 /// Linearizable reads without a log entry (Raft thesis, section 6.4).
 extension RaftNode {
-    /// Asks for an index at which a read is linearizable. The answer comes in a `Ready`: in `readStates`, or in
-    /// `failedReads` when role, term or leader changed first. A lost message is not noticed: hosts set a deadline.
+    /// Requests an index at which a read is linearizable. The result comes in a `Ready`: in `readStates`, or in
+    /// `failedReads` if role, term or leader changed first. Lost messages are not detected, so hosts set a deadline.
     package mutating func readIndex(_ request: ReadRequestID) throws(ReadRejection) {
         if let fault = self.fault { throw .stopped(fault) }
         guard let leader = self.leader else { throw .noLeader }
@@ -82,7 +82,7 @@ extension RaftNode {
         self.releaseConfirmedReads()
     }
 
-    /// Lets the reads go that came before the leader's first commit.
+    /// Starts the reads that arrived before the leader's first commit.
     mutating func releaseHeldReads() {
         guard !self.reads.held.isEmpty, self.hasCommittedInTerm() else { return }
         let held = self.reads.held
@@ -90,7 +90,7 @@ extension RaftNode {
         for read in held { self.accept(read.request, from: read.requester) }
     }
 
-    /// Notes that a member followed this leader when it answered, which confirms all reads up to that id.
+    /// Records that a member still followed this leader when it responded, which confirms all reads up to that ID.
     mutating func confirmReads(_ readID: UInt64, from position: Int) {
         guard readID > self.tracker.peers[position].confirmedRead, readID <= self.reads.lastID else { return }
         self.tracker.peers[position].confirmedRead = readID
@@ -119,13 +119,13 @@ extension RaftNode {
         }
     }
 
-    /// Fails everything that waits, so that no caller waits for ever after a change of role, term or leader.
+    /// Fails all pending reads, so that no caller waits forever after a change of role, term or leader.
     mutating func failReads() {
         guard self.reads.count > 0 || self.reads.lastID > 0 else { return }
         for read in self.reads.held where read.requester == self.id { self.failedReads.append(read.request) }
         for read in self.reads.waiting where read.requester == self.id { self.failedReads.append(read.request) }
         self.failedReads.append(contentsOf: self.reads.forwarded)
-        // Ids keep rising over terms; a late answer can confirm nothing new.
+        // IDs keep increasing across terms, so a late response cannot confirm a newer read.
         self.reads = ReadQueue(lastID: self.reads.lastID)
     }
 }

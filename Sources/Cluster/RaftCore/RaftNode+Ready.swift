@@ -14,7 +14,7 @@ extension RaftNode {
         return self.log.hasNextCommitted(allowingUnstable: self.appliesUnstable)
     }
 
-    /// Takes everything there is to do. In the synchronous mode each call is followed by `advance` before the next.
+    /// Returns all pending work. In synchronous mode, call `advance` before calling this again.
     package mutating func ready() -> Ready {
         precondition(self.pendingAdvance == nil, "Expected advance() before the next ready()")
         var ready = Ready()
@@ -100,8 +100,8 @@ extension RaftNode {
         )
     }
 
-    /// What is to be acknowledged as durable: everything that is not yet, because work is done in order. It is asked
-    /// for again with every piece of work until then, since an acknowledgement from before a change of term is ignored.
+    /// The acknowledgement for all unstable entries, since work is done in order. It is attached to every append until
+    /// they are stable, because an acknowledgement from an earlier term is ignored.
     private mutating func appendAcknowledgement(snapshot: Snapshot?) -> AppendAcknowledgement? {
         let hasEntries = !self.log.unstable.entries.isEmpty
         guard hasEntries || self.log.hasPendingSnapshot else { return nil }
@@ -121,7 +121,8 @@ extension RaftNode {
         )
     }
 
-    /// Says that everything in the last `Ready` is durable and its committed entries are applied. Synchronous mode.
+    /// Reports that everything in the last `Ready` is durable and its committed entries are applied. Synchronous mode
+    /// only.
     package mutating func advance() {
         guard let pending = self.pendingAdvance else { return }
         self.pendingAdvance = nil
@@ -130,7 +131,7 @@ extension RaftNode {
         if let apply = pending.apply { self.applied(apply) }
     }
 
-    /// Says that the work is durable to which the acknowledgement belongs, and all before it.
+    /// Reports that this append and all earlier ones are durable.
     package mutating func persisted(_ acknowledgement: AppendAcknowledgement) {
         guard self.fault == nil else { return }
         // Entries acknowledged in an earlier term may be overwritten by work that is still in the queue.
@@ -145,8 +146,8 @@ extension RaftNode {
         }
     }
 
-    /// Says that a whole piece of append work is durable: the node's own responses are stepped, the others returned to
-    /// be sent.
+    /// Reports that an append is durable. Steps the responses addressed to this node and returns the others for
+    /// sending.
     package mutating func persisted(_ work: StorageAppend) -> [RaftMessage] {
         var outgoing: [RaftMessage] = []
         for response in work.responses {
@@ -156,7 +157,7 @@ extension RaftNode {
         return outgoing
     }
 
-    /// Says that the entries are applied to which the acknowledgement belongs, and all before them.
+    /// Reports that these entries and all earlier ones are applied.
     package mutating func applied(_ acknowledgement: ApplyAcknowledgement) {
         guard self.fault == nil else { return }
         self.noteApplied(to: acknowledgement.index, bytes: acknowledgement.byteCount)

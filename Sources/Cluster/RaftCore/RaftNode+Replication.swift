@@ -17,7 +17,7 @@ extension RaftNode {
         }
     }
 
-    /// Sends what the followers lack, but nothing to those that lack nothing.
+    /// Sends missing entries, but no empty requests.
     mutating func broadcastMissing() {
         var shared: SharedEntries?
         for position in self.tracker.peers.indices where self.tracker.peers[position].id != self.id {
@@ -44,7 +44,7 @@ extension RaftNode {
         let next = self.tracker.peers[position].next
         guard let previousTerm = self.log.term(of: next.previous) else { return self.sendSnapshot(to: position) }
         var entries: [LogEntry] = []
-        // With a full window only an empty request is sent, whose answer shows which of the others were lost.
+        // With a full window, send only an empty request; its response shows which requests were lost.
         if state != .replicate || !self.tracker.peers[position].inflight.isFull {
             if let known = shared, known.from == next {
                 entries = known.entries
@@ -71,7 +71,7 @@ extension RaftNode {
 
     mutating func handleAppendResponse(_ response: AppendResponse, from position: Int) {
         self.tracker.peers[position].isRecentlyActive = true
-        // No honest member acknowledges what was never written.
+        // A correct member never acknowledges entries that were not written.
         guard response.index <= self.log.lastIndex else { return }
         if let hint = response.rejectionHint {
             self.handleRejection(at: response.index, hint: hint, from: position)
@@ -102,7 +102,7 @@ extension RaftNode {
         case .probe:
             self.tracker.peers[position].becomeReplicate()
         case .snapshot:
-            // It need not be the snapshot that was sent: any state from which our log can go on will do.
+            // It need not be the snapshot that was sent: any state that this log can continue from will do.
             if self.tracker.peers[position].match.next >= self.log.firstIndex {
                 self.tracker.peers[position].becomeProbe()
                 self.tracker.peers[position].becomeReplicate()
@@ -113,8 +113,8 @@ extension RaftNode {
     }
 
     private mutating func handleRejection(at index: LogIndex, hint: EntryID, from position: Int) {
-        // The hint says: nothing above this entry can match, and here my term is that. So neither can anything of ours
-        // above it with a higher term.
+        // The hint is the follower's last entry that may match. Our entries with a higher term than the hint's cannot
+        // match either, so skip them.
         var probe = hint.index
         if hint.term > .zero { probe = self.log.lastEntry(at: hint.index, withTermAtMost: hint.term).index }
         guard self.tracker.peers[position].stepBack(rejected: index, hint: probe) else { return }
@@ -181,8 +181,8 @@ extension RaftNode {
         var needed = max(heartbeat.acknowledged, heartbeat.commit)
         if self.has(.heartbeatsCommitUnmatchedEntries) { needed = min(needed, self.log.lastIndex) }
         if needed > self.log.lastIndex {
-            // In one term a log never gets shorter than what was acknowledged, unless the disk lost it. Such a node
-            // must neither vote nor acknowledge anything again.
+            // Within a term, a log never shrinks below what was acknowledged unless the disk lost data. Such a node
+            // must never vote or acknowledge again.
             self.send(.heartbeatResponse(HeartbeatResponse(lostAcknowledged: needed)), to: leader)
             self.stop(.acknowledgedEntriesLost(acknowledged: needed, lastIndex: self.log.lastIndex))
             return
@@ -193,7 +193,7 @@ extension RaftNode {
         self.send(.heartbeatResponse(response), to: leader)
     }
 
-    /// Stops for good. What was queued for others is still handed out once, without anything that was not durable.
+    /// Stops permanently. Queued messages are handed out one last time, except those that waited for a write.
     mutating func stop(_ fault: RaftFault) {
         self.messagesAfterPersist = []
         self.log.fail(fault)

@@ -12,15 +12,15 @@ package import Identifiers
 /// A follower goes from `awake` to `asleep` with the offer. `wake` and every change of role or term lead to `awake`.
 package enum SleepState: Hashable, Sendable {
     case awake
-    /// The leader's heartbeats let its followers sleep.
+    /// The leader's heartbeats offer its followers to sleep.
     case offering
     case asleep
 }
 
-/// A group in which nothing happens sends no heartbeats and holds no elections; its host watches the other nodes for it
-/// (`docs/internals/node.md`). Sleep only holds up the clocks, and no rule of safety depends on those.
+/// An idle group sends no heartbeats and holds no elections; its host monitors the other nodes instead
+/// (`docs/internals/node.md`). Sleep only stops the timers, and safety does not depend on those.
 extension RaftNode {
-    /// Whether this node leads, a majority lives, and all that live have all there is.
+    /// Whether this node leads, a majority is reachable, and all reachable members are up to date.
     package var canSleep: Bool {
         let last = self.log.lastIndex
         guard self.fault == nil, self.role == .leader, self.transferee == nil, self.reads.count == 0,
@@ -36,7 +36,7 @@ extension RaftNode {
 
     // MARK: Falling asleep
 
-    /// Lets the followers sleep, and sleeps once they do. Nothing happens unless `canSleep`.
+    /// Offers sleep to the followers; the leader sleeps once they do. Does nothing unless `canSleep`.
     package mutating func offerSleep() {
         guard self.sleepState == .awake, self.canSleep else { return }
         self.sleepState = .offering
@@ -45,7 +45,7 @@ extension RaftNode {
         self.reviewSleep()
     }
 
-    /// A leader that sleeps makes sure that its followers are there, and lets them know that it is.
+    /// Has a sleeping leader exchange a round of heartbeats with its followers.
     package mutating func renewSleep() {
         guard self.role == .leader, self.sleepState == .asleep else { return }
         guard self.canSleep else { return self.wake() }
@@ -53,7 +53,7 @@ extension RaftNode {
         self.offerSleep()
     }
 
-    /// Has a leader sleep when all have agreed, and wake when it can sleep no longer. Called after any inputs.
+    /// Puts a leader to sleep once all have agreed, and wakes it when `canSleep` no longer holds. Called after inputs.
     package mutating func reviewSleep() {
         guard self.role == .leader, self.sleepState != .awake else { return }
         guard self.canSleep else { return self.wake() }
@@ -64,7 +64,7 @@ extension RaftNode {
         }
     }
 
-    /// A follower takes its leader's offer if it has all that the leader has.
+    /// A follower accepts the offer to sleep if it is up to date.
     mutating func takeOffer(of heartbeat: Heartbeat, from leader: NodeID) {
         let agrees =
             heartbeat.offersSleep && self.acceptsSleep && heartbeat.commit == self.log.lastIndex
@@ -74,7 +74,7 @@ extension RaftNode {
 
     // MARK: Waking
 
-    /// Counts ticks again, and wakes all other members: should the leader hang, their time-outs run side by side.
+    /// Resumes the timers and wakes all other members, so that their timeouts run concurrently if the leader hangs.
     package mutating func wake() {
         guard self.sleepState != .awake else { return }
         self.stopSleeping()
@@ -83,8 +83,8 @@ extension RaftNode {
         for member in self.tracker.configuration.allMembers where member != self.id { self.sayAwake(to: member) }
     }
 
-    /// A message wakes whoever sleeps, unless it is about falling asleep. A follower has then just heard of its leader,
-    /// as far as votes are concerned: sleep must not let a member that is cut off depose a leader that lives.
+    /// Any message that is not about falling asleep wakes a sleeping member. For voting, a follower then counts as
+    /// having just heard from its leader: sleep must not let a partitioned member depose a live leader.
     mutating func wake(for message: RaftMessage) {
         guard self.sleepState == .asleep else { return }
         switch message.body {
@@ -98,7 +98,7 @@ extension RaftNode {
 
     private mutating func stopSleeping() {
         if self.role == .leader, self.sleepState == .asleep {
-            // What was heard before the sleep says nothing of now: a quorum has one time-out to answer.
+            // Activity from before the sleep is stale: a quorum has one election timeout to respond.
             self.electionElapsed = 0
             for position in self.tracker.peers.indices where self.tracker.peers[position].id != self.id {
                 self.tracker.peers[position].isRecentlyActive = false
@@ -107,13 +107,13 @@ extension RaftNode {
         self.sleepState = .awake
     }
 
-    /// An answer that nobody has asked for. It confirms no read.
+    /// An unsolicited heartbeat response. It confirms no read.
     private mutating func sayAwake(to member: NodeID) { self.send(.heartbeatResponse(HeartbeatResponse()), to: member) }
 
     // MARK: Other nodes
 
-    /// The host has heard nothing of a node for so many ticks, or has lost its connection with it. A follower of that
-    /// node goes on as if it had counted them itself.
+    /// Reports that the host has not heard from a node for `ticks`, or has lost its connection. A follower of that node
+    /// continues as if it had counted those ticks itself.
     package mutating func reportSilent(_ node: NodeID, ticks: Int) {
         guard node != self.id else { return }
         self.silentNodes.insert(node)
@@ -122,10 +122,10 @@ extension RaftNode {
         guard self.fault == nil, self.sleepState == .asleep, self.leader == node else { return }
         self.sleepState = .awake
         self.electionElapsed = min(max(0, ticks), self.configuration.electionTicks)
-        // The other followers notice by themselves; woken from here, they would begin to count anew.
+        // The other followers notice by themselves; waking them would restart their timers.
         self.sayAwake(to: node)
     }
 
-    /// The host hears a node again.
+    /// Reports that the host hears from a node again.
     package mutating func reportHeard(_ node: NodeID) { self.silentNodes.remove(node) }
 }

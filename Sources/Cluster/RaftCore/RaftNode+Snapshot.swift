@@ -19,7 +19,7 @@ extension RaftNode {
         guard self.tracker.peers[position].state == .snapshot else { return }
         if !succeeded { self.tracker.peers[position].abandonSnapshot() }
         self.tracker.peers[position].becomeProbe()
-        // The next heartbeat's answer, or the acknowledgement, shows that it is worth while to go on.
+        // Wait for the next heartbeat response or the acknowledgement before sending more.
         self.tracker.peers[position].isFlowPaused = true
     }
 
@@ -29,13 +29,13 @@ extension RaftNode {
         self.sendAfterPersist(.appendResponse(AppendResponse(index: index)), to: leader)
     }
 
-    /// Takes over a snapshot; false when it tells nothing new.
+    /// Restores from a snapshot; false if it contains nothing new.
     private mutating func restore(_ snapshot: Snapshot) -> Bool {
         guard snapshot.id.index > self.log.committed else { return false }
-        // Any members will do, also some without this node: the change that added it may come after the snapshot.
+        // Accept a membership without this node too: the change that added it may come after the snapshot.
         let members = snapshot.metadata.configuration
         if self.log.matches(snapshot.id) {
-            // All of it is here already.
+            // The log already has every entry that the snapshot covers.
             self.log.commit(to: snapshot.id.index)
             return false
         }

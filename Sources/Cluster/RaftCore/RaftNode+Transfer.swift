@@ -1,8 +1,8 @@
 package import Identifiers
 
-/// Handing over leadership (Raft thesis, section 3.10).
+/// Leadership transfer (Raft thesis, section 3.10).
 extension RaftNode {
-    /// Asks the leader to hand over to a voter; on a follower the wish is passed on. It is given up after an election
+    /// Transfers leadership to a voter; a follower forwards the request. The transfer is abandoned after an election
     /// timeout. Proposals are refused meanwhile.
     package mutating func transferLeadership(to transferee: NodeID) {
         guard self.fault == nil else { return }
@@ -14,7 +14,7 @@ extension RaftNode {
         guard let position = self.tracker.position(of: transferee) else { return }
         guard self.tracker.configuration.isVoter(transferee), !self.tracker.peers[position].isLearner else { return }
         guard self.transferee != transferee else { return }
-        // A new wish replaces an old one; naming the leader itself ends it.
+        // A new request replaces an old one; naming the leader itself cancels it.
         self.transferee = nil
         guard transferee != self.id else { return }
         self.electionElapsed = 0

@@ -10,7 +10,7 @@ package struct RaftNode {
     package internal(set) var term: Term
     package internal(set) var vote: NodeID?
     package internal(set) var role = Role.follower
-    /// The leader of the present term as far as this node knows.
+    /// The leader of the current term, as far as this node knows.
     package internal(set) var leader: NodeID?
     package internal(set) var electionPriority: ElectionPriority
 
@@ -25,10 +25,10 @@ package struct RaftNode {
 
     // Leadership.
     var transferee: NodeID?
-    /// No new change of members is proposed before this entry is applied.
+    /// No new membership change is proposed until this entry is applied.
     var pendingChangeIndex = LogIndex.zero
     var uncommittedBytes = 0
-    /// The entry as of which the members are known.
+    /// The index as of which the membership is known.
     package internal(set) var membersIndex = LogIndex.zero
     /// The members as of the applied index while a received snapshot waits for its installation.
     var supersededMembers: ClusterConfiguration?
@@ -38,7 +38,7 @@ package struct RaftNode {
     package internal(set) var sleepState = SleepState.awake
     /// Whether a follower sleeps when its leader offers it; set by the host.
     package var acceptsSleep = false
-    /// Nodes that the host does not hear.
+    /// Nodes that the host has reported as silent.
     var silentNodes: Set<NodeID> = []
 
     // Output that was not handed over yet.
@@ -48,7 +48,7 @@ package struct RaftNode {
     var failedReads: [ReadRequestID] = []
     var alarms: [RaftAlarm] = []
 
-    // What the host knows.
+    // What was last reported to the host.
     var reportedSoftState = SoftState()
     var reportedHardState = HardState()
     var pendingAdvance: PendingAdvance?
@@ -60,9 +60,9 @@ package struct RaftNode {
         var apply: ApplyAcknowledgement?
     }
 
-    /// Starts a member as a follower from what its storage holds.
+    /// Starts a member as a follower from its stored state.
     ///
-    /// - Throws: when the settings are impossible or the storage contradicts itself.
+    /// - Throws: if the settings are invalid or the stored state is inconsistent.
     package init(configuration: RaftConfiguration, storage: any RaftStorage) throws(RaftStartError) {
         if let problem = configuration.problem() { throw .invalidConfiguration(problem) }
         let initial: (hardState: HardState, configuration: ClusterConfiguration)
@@ -125,7 +125,7 @@ package struct RaftNode {
 
     package var id: NodeID { self.configuration.id }
 
-    /// Whether a mistake is to be made on purpose.
+    /// Whether a bug is injected.
     func has(_ defect: PlantedDefects) -> Bool { self.configuration.plantedDefects.contains(defect) }
 
     /// The highest entry known to be committed.
@@ -149,8 +149,8 @@ package struct RaftNode {
 
     // MARK: Time
 
-    /// Lets one unit of time pass. A host that was paused gives the ticks it missed up to a small number, and calls
-    /// `resumeAfterPause` when it was more.
+    /// Advances time by one tick. A host that was paused replays a few missed ticks at most, and calls
+    /// `resumeAfterPause` if it missed more.
     package mutating func tick() {
         guard self.fault == nil, self.sleepState != .asleep else { return }
         switch self.role {
@@ -172,7 +172,7 @@ package struct RaftNode {
         if self.electionElapsed >= self.configuration.electionTicks {
             self.electionElapsed = 0
             if self.configuration.checkQuorum { self.checkQuorum() }
-            // The transferee did not make it in an election timeout; proposals are taken again.
+            // The transfer timed out; accept proposals again.
             self.transferee = nil
         }
         guard self.role == .leader, self.heartbeatElapsed >= self.configuration.heartbeatTicks else { return }
@@ -180,8 +180,8 @@ package struct RaftNode {
         self.broadcastHeartbeat()
     }
 
-    /// Tells the node that it did not run for so long that it cannot know what happened: a follower waits a full
-    /// timeout before it campaigns, a leader steps down rather than serve from an old view.
+    /// Reports a pause so long that the node's view is stale. A follower waits a full timeout before it campaigns, and
+    /// a leader steps down.
     package mutating func resumeAfterPause() {
         guard self.fault == nil else { return }
         self.electionElapsed = 0
@@ -191,23 +191,23 @@ package struct RaftNode {
     /// Gives up leadership or candidacy within the term, for example when the disk stalls.
     package mutating func stepDown() {
         guard self.fault == nil, self.role != .follower else { return }
-        // Followers that sleep would not miss their leader.
+        // Sleeping followers would not notice that the leader is gone.
         self.wake()
         self.becomeFollower(term: self.term, leader: nil)
     }
 
-    /// Changes how willing the node is to lead, for example while its clock is wrong.
+    /// Changes the election priority, for example while the node's clock is wrong.
     package mutating func setElectionPriority(_ priority: ElectionPriority) {
         self.electionPriority = priority
         self.drawElectionTimeout()
     }
 
-    /// Fixes the present election timeout; the next one is drawn again. For tests.
+    /// Sets the current election timeout; the next one is random again. For tests.
     package mutating func setElectionTimeout(ticks: Int) { self.randomizedElectionTimeout = ticks }
 
     // MARK: Messages
 
-    /// Takes a message from another member, or one the node addressed to itself through a `StorageAppend`.
+    /// Handles a message from another member, or one that the node addressed to itself through a `StorageAppend`.
     @discardableResult
     package mutating func step(_ message: RaftMessage) -> StepOutcome {
         guard self.fault == nil else { return .ignored(.stopped) }
@@ -246,7 +246,7 @@ package struct RaftNode {
         }
     }
 
-    /// Whether the sender is possible: a node tells itself nothing but its own vote, write and proposals.
+    /// Whether the sender is valid: a node sends itself only its own votes, append acknowledgements and proposals.
     private func mayComeFromSender(_ message: RaftMessage) -> Bool {
         guard message.from == self.id else { return message.from.rawValue != 0 }
         switch message.body {
@@ -255,7 +255,7 @@ package struct RaftNode {
         }
     }
 
-    /// Whether the message answers a question, but its sender is no member: it was removed meanwhile.
+    /// Whether the message is a response from a node that is no longer a member.
     private func isAnswerOfStranger(_ message: RaftMessage) -> Bool {
         switch message.body {
         case .appendResponse, .voteResponse, .heartbeatResponse:
@@ -265,7 +265,7 @@ package struct RaftNode {
         }
     }
 
-    /// Brings the term up to date, and turns away what must have no effect in it.
+    /// Updates the term from a message. Returns a reason if the message must be ignored.
     private mutating func admit(_ message: RaftMessage) -> StepOutcome.Reason? {
         switch message.body {
         case .proposal, .readIndexRequest: return nil
@@ -287,7 +287,7 @@ package struct RaftNode {
             if request.phase == .preVote { return nil }
             self.becomeFollower(term: message.term, leader: nil)
         case .voteResponse(let response) where response.phase == .preVote && response.isGranted:
-            // Answers carry the term asked for, which this node has not entered.
+            // A granted pre-vote carries the requested term, which this node has not entered.
             return nil
         case .appendRequest, .heartbeat, .snapshot:
             self.becomeFollower(term: message.term, leader: message.from)
@@ -297,7 +297,7 @@ package struct RaftNode {
         return nil
     }
 
-    /// Answers a sender that is behind, where silence could leave it there for ever.
+    /// Responds to a sender with an old term, where it could otherwise stay behind forever.
     private mutating func answerStale(_ message: RaftMessage) {
         switch message.body {
         case .heartbeat, .appendRequest:
@@ -315,7 +315,7 @@ package struct RaftNode {
         }
     }
 
-    /// Whether a vote request must not disturb the leader this node hears (Raft thesis, section 4.2.3).
+    /// Whether to ignore vote requests because this node has recently heard from a leader (Raft thesis, section 4.2.3).
     private var standsByLeader: Bool {
         self.configuration.checkQuorum && self.leader != nil
             && self.electionElapsed < self.configuration.electionTicks
@@ -331,7 +331,7 @@ package struct RaftNode {
         return .handled
     }
 
-    /// What only a leader sends: a candidate of the same term has lost (Raft paper, section 5.2).
+    /// Handles a message that only a leader sends. A candidate of the same term has lost (Raft paper, section 5.2).
     private mutating func handleLeaderMessage(_ message: RaftMessage) -> StepOutcome {
         guard self.role != .leader else {
             self.raise(.secondLeader(node: message.from, term: self.term))
@@ -351,12 +351,12 @@ package struct RaftNode {
 
     // MARK: Output
 
-    /// Queues a message in the node's present term that may be sent at once.
+    /// Queues a message that may be sent at once, by default in the current term.
     mutating func send(_ body: RaftMessage.Body, to node: NodeID, term: Term? = nil) {
         self.messages.append(self.message(body, to: node, term: term))
     }
 
-    /// Queues a message that promises something: it may leave only when all state it depends on is durable.
+    /// Queues a message that may be sent only once the state that it depends on is durable.
     mutating func sendAfterPersist(_ body: RaftMessage.Body, to node: NodeID, term: Term? = nil) {
         if self.leavesTooEarly(body), node != self.id {
             self.send(body, to: node, term: term)
@@ -365,7 +365,7 @@ package struct RaftNode {
         self.messagesAfterPersist.append(self.message(body, to: node, term: term))
     }
 
-    /// Whether a planted defect lets a promise go out before it is durable.
+    /// Whether an injected bug sends this message before its state is durable.
     private func leavesTooEarly(_ body: RaftMessage.Body) -> Bool {
         switch body {
         case .voteResponse: self.has(.voteSentBeforePersisted)

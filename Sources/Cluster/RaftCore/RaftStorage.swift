@@ -1,8 +1,7 @@
 package import Identifiers
 
-/// Why a storage cannot answer.
 package enum RaftStorageError: Error, Hashable, Sendable {
-    /// The entry was compacted away; a snapshot stands for it.
+    /// The entry was compacted into a snapshot.
     case compacted
     /// The entry does not exist (yet).
     case unavailable
@@ -30,7 +29,7 @@ package protocol RaftStorage: AnyObject {
     /// The term of an entry, known from `firstIndex - 1` (the snapshot's last entry) to `lastIndex`.
     func term(of index: LogIndex) throws(RaftStorageError) -> Term
 
-    /// The first entry that is still there; one beyond the snapshot when there is none.
+    /// The first retained entry; the index after the snapshot if the log is empty.
     var firstIndex: LogIndex { get }
 
     /// The last entry; `firstIndex - 1` when there is none.
@@ -41,7 +40,7 @@ package protocol RaftStorage: AnyObject {
 }
 
 extension LogEntry {
-    /// The entry's share of size limits: its payload and a fixed part for term, index and kind.
+    /// The size that counts towards limits: the payload plus a fixed overhead for term, index and kind.
     package var byteCount: Int { self.payload.count + 24 }
 
     package var id: EntryID { EntryID(term: self.term, index: self.index) }

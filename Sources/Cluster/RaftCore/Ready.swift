@@ -1,6 +1,6 @@
 package import Identifiers
 
-/// What a member is at present (Raft paper, figure 4, with the pre-candidate of the thesis, section 9.6).
+/// A member's role (Raft paper, figure 4, with the pre-candidate of the thesis, section 9.6).
 package enum Role: UInt8, Hashable, Sendable {
     case follower
     case preCandidate
@@ -8,7 +8,7 @@ package enum Role: UInt8, Hashable, Sendable {
     case leader
 }
 
-/// What a host may show or route by; not stored.
+/// Volatile state that a host may display or route by.
 package struct SoftState: Hashable, Sendable {
     package var leader: NodeID?
     package var role: Role
@@ -30,7 +30,7 @@ package struct ReadState: Hashable, Sendable {
     }
 }
 
-/// Something an operator must know; the group goes on.
+/// A condition that an operator must know about; the group keeps running.
 package enum RaftAlarm: Hashable, Sendable {
     /// A follower no longer has entries it once acknowledged: its disk lost durable data. It must be replaced under a
     /// new identifier.
@@ -60,7 +60,7 @@ package struct Ready: Sendable {
     package var messagesAfterPersist: [RaftMessage] = []
     /// Reads that may be served.
     package var readStates: [ReadState] = []
-    /// Reads that will never be; the caller must ask again.
+    /// Reads that failed; the caller must retry.
     package var failedReads: [ReadRequestID] = []
     package var alarms: [RaftAlarm] = []
     /// Whether entries, term or vote changed, so that the host must sync before it goes on. A new commit index alone
@@ -74,7 +74,7 @@ package struct Ready: Sendable {
     package init() {}
 }
 
-/// One piece of work for the queue that writes the log. Pieces are done in the order they were issued.
+/// A task for the queue that writes the log. Tasks must be done in order.
 package struct StorageAppend: Hashable, Sendable {
     package var hardState: HardState?
     package var entries: [LogEntry]
@@ -86,22 +86,22 @@ package struct StorageAppend: Hashable, Sendable {
     package var acknowledgement: AppendAcknowledgement?
 }
 
-/// Says which work is durable. It carries the term in which the work was issued and the term of the last entry, so that
-/// an old one is recognised when the same indexes were overwritten meanwhile.
+/// Identifies a durable append. It carries the term in which the append was issued and the term of its last entry, so
+/// that it is recognised as stale if those indexes were overwritten meanwhile.
 package struct AppendAcknowledgement: Hashable, Sendable {
     package var term: Term
     package var lastEntry: EntryID?
     package var snapshot: LogIndex?
 }
 
-/// One piece of work for the queue that applies entries. Pieces are done in the order they were issued.
+/// A task for the queue that applies entries. Tasks must be done in order.
 package struct StorageApply: Hashable, Sendable {
     package var entries: [LogEntry]
     /// To be given to `applied` once all entries are applied.
     package var acknowledgement: ApplyAcknowledgement
 }
 
-/// Says which entries are applied.
+/// Identifies applied entries.
 package struct ApplyAcknowledgement: Hashable, Sendable {
     package var index: LogIndex
     /// Sum of `LogEntry.byteCount`.
@@ -110,23 +110,23 @@ package struct ApplyAcknowledgement: Hashable, Sendable {
     package var payloadBytes: Int
 }
 
-/// Why a proposal was not taken. It is surely not in the log.
+/// Why a proposal was rejected. It is definitely not in the log.
 package enum ProposalRejection: Error, Hashable, Sendable {
-    /// Only the leader takes proposals; here is the leader this node knows.
+    /// Only the leader accepts proposals; carries the leader that this node knows of.
     case notLeader(leader: NodeID?)
-    /// The leader is handing over.
+    /// A leadership transfer is in progress.
     case transferInProgress(to: NodeID)
     /// The leader was removed from the group.
     case notMember
     /// Too many payload bytes are not committed yet.
     case uncommittedLimit
-    /// A change of members is in the log and not applied yet.
+    /// A membership change is in the log and not applied yet.
     case changeInProgress(index: LogIndex)
     /// A joint configuration must be left first.
     case mustLeaveJoint
     /// There is no joint configuration to leave.
     case notJoint
-    /// The change cannot be made on the present members.
+    /// The change is invalid for the current membership.
     case invalidChange(ConfigurationChangeError)
     /// The node has stopped.
     case stopped(RaftFault)
@@ -134,7 +134,7 @@ package enum ProposalRejection: Error, Hashable, Sendable {
 
 /// Why a read was not accepted.
 package enum ReadRejection: Error, Hashable, Sendable {
-    /// No leader is known to ask.
+    /// No leader is known.
     case noLeader
     /// Too many reads are waiting.
     case tooManyReads
@@ -142,7 +142,7 @@ package enum ReadRejection: Error, Hashable, Sendable {
     case stopped(RaftFault)
 }
 
-/// What became of a received message.
+/// The result of handling a received message.
 package enum StepOutcome: Hashable, Sendable {
     case handled
     case ignored(Reason)
@@ -157,9 +157,9 @@ package enum StepOutcome: Hashable, Sendable {
         /// A vote request while this node hears its leader.
         case leaderIsAlive
         case unknownPeer
-        /// Of no use in the present role.
+        /// Not applicable in the current role.
         case wrongRole
-        /// A proposal no leader takes.
+        /// A proposal that could be neither accepted nor forwarded.
         case proposalDropped
         case stopped
     }

@@ -13,7 +13,7 @@ struct UnstableLog: Sendable {
     private(set) var offsetInProgress: LogIndex
     private(set) var isSnapshotInProgress = false
 
-    /// Buffers above this many entries are given back once they are empty.
+    /// Buffers for more entries than this are freed once they are empty.
     private static let retainedCapacity = 16_384
 
     init(offset: LogIndex) {
@@ -23,7 +23,7 @@ struct UnstableLog: Sendable {
 
     var lastIndex: LogIndex { LogIndex(self.offset.rawValue + UInt64(self.entries.count) - 1) }
 
-    /// The term of an entry that is here.
+    /// The term of an unstable entry or of the pending snapshot.
     func term(of index: LogIndex) -> Term? {
         if index < self.offset {
             return self.snapshot?.id.index == index ? self.snapshot?.id.term : nil
@@ -32,7 +32,7 @@ struct UnstableLog: Sendable {
         return position < self.entries.count ? self.entries[position].term : nil
     }
 
-    /// Entries in `from..<to`, which must lie here.
+    /// Entries in `from..<to`, which must all be unstable.
     func slice(from: LogIndex, to: LogIndex) -> ArraySlice<LogEntry> {
         self.entries[from.distance(from: self.offset)..<to.distance(from: self.offset)]
     }
@@ -90,7 +90,7 @@ struct UnstableLog: Sendable {
         if wanted > self.entries.capacity { self.entries.reserveCapacity(max(wanted, self.entries.capacity * 2)) }
     }
 
-    /// Appends entries, replacing what stands at or after the first one's index.
+    /// Appends entries, replacing any at or after the first one's index.
     mutating func truncateAndAppend(_ fresh: ArraySlice<LogEntry>) {
         guard let first = fresh.first?.index else { return }
         if first <= self.offset {
