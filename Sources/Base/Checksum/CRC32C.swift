@@ -1,6 +1,7 @@
 import CProcessor
 
-/// The Castagnoli checksum (RFC 3720, appendix B.4), eight bytes a step. It finds every burst of up to 32 wrong bits.
+/// The Castagnoli checksum (RFC 3720, appendix B.4), eight bytes per step. It detects every burst error of up to 32
+/// bits.
 package struct CRC32C {
     private var state: UInt32 = 0xFFFF_FFFF
 
@@ -22,7 +23,7 @@ package struct CRC32C {
         self.addByTables(UnsafeRawBufferPointer(rebasing: bytes[position...]))
     }
 
-    /// The same on any processor.
+    /// The table-based fallback for processors without the instruction.
     mutating func addByTables(_ bytes: UnsafeRawBufferPointer) {
         var crc = self.state
         var position = 0
@@ -31,7 +32,7 @@ package struct CRC32C {
                 let word = UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: position, as: UInt64.self))
                 let low = UInt32(truncatingIfNeeded: word) ^ crc
                 let high = UInt32(truncatingIfNeeded: word >> 32)
-                // The eight tables lie one behind the other, that of the byte with the longest way to go last.
+                // Slicing-by-8: the eight tables are stored consecutively, the first byte's table last.
                 crc = table[1792 &+ Int(low & 0xFF)] ^ table[1536 &+ Int(low >> 8 & 0xFF)]
                 crc ^= table[1280 &+ Int(low >> 16 & 0xFF)] ^ table[1024 &+ Int(low >> 24)]
                 crc ^= table[768 &+ Int(high & 0xFF)] ^ table[512 &+ Int(high >> 8 & 0xFF)]
@@ -50,7 +51,7 @@ package struct CRC32C {
     @inlinable
     package mutating func add(_ bytes: [UInt8]) { bytes.withUnsafeBytes { self.add($0) } }
 
-    /// Adds the integer's bytes, lowest first.
+    /// Adds the integer in little-endian order.
     @inlinable
     package mutating func add(_ value: some FixedWidthInteger) {
         withUnsafeBytes(of: value.littleEndian) { self.add($0) }

@@ -1,13 +1,12 @@
 import CZstd
 
-/// Writes bytes in fewer bytes, as a frame of Zstandard (RFC 8878). The same bytes always give the same frame, as long
-/// as the library is the same.
+/// Compresses bytes into a Zstandard frame (RFC 8878). The output is deterministic for a given library version.
 ///
-/// Used by one thread at a time: it keeps the library's working memory from one call to the next.
+/// Not thread-safe: it reuses the library's context between calls.
 package final class Compressor {
-    /// Better ones take longer and save little: half of what is left at the usual level are keys that never repeat.
+    /// Higher levels are slower and save little: half of the output at the usual level is keys that never repeat.
     package enum Level: Int32 {
-        /// Only finds repetitions. For a few kilobytes the tables of a Huffman code take as long as all the rest.
+        /// Match finding only. For a few kilobytes, building Huffman tables would double the time.
         case quick = -1
         case usual = 1
     }
@@ -24,7 +23,7 @@ package final class Compressor {
         guard !bytes.isEmpty, let context else { return nil }
         if room.count < bytes.count { room = [UInt8](repeating: 0, count: bytes.count) }
         let written = room.withUnsafeMutableBytes { room in
-            // It has no room only if the frame is not shorter.
+            // The buffer is too small exactly when the frame would not be shorter.
             ZSTD_compressCCtx(context, room.baseAddress, bytes.count - 1, bytes, bytes.count, level.rawValue)
         }
         return ZSTD_isError(written) == 0 ? Array(room[..<written]) : nil
@@ -39,8 +38,8 @@ package final class Decompressor {
 
     deinit { ZSTD_freeDCtx(context) }
 
-    /// - Parameter count: of the bytes that the frame holds. The caller has bounded it: so much memory is taken.
-    /// - Returns: nil if the frame is damaged, or holds another number of bytes.
+    /// - Parameter count: the decompressed size. That much memory is allocated, so the caller must bound it.
+    /// - Returns: nil if the frame is damaged or has a different size.
     package func decompress(_ frame: ArraySlice<UInt8>, count: Int) -> [UInt8]? {
         guard count > 0, let context else { return nil }
         let bytes = frame.withUnsafeBytes { frame in

@@ -1,15 +1,15 @@
 import CZstd
 
-/// Frames of Zstandard one after the other, as the program `zstd` reads them. Each says its size and has a checksum.
+/// A sequence of Zstandard frames, readable by the `zstd` program. Each has its content size and a checksum.
 package struct FrameStream: Sendable {
-    /// What a frame may hold.
+    /// The largest decompressed size of a frame.
     package static let frameBytes = 4 << 20
 
     private var pending: ArraySlice<UInt8> = []
 
     package init() {}
 
-    /// One frame with these bytes, which may be none.
+    /// Compresses the bytes, which may be empty, into one frame.
     package static func frame(of bytes: [UInt8]) -> [UInt8] {
         let context = ZSTD_createCCtx()
         defer { ZSTD_freeCCtx(context) }
@@ -26,10 +26,10 @@ package struct FrameStream: Sendable {
     /// Takes the next bytes of the stream.
     package mutating func add(_ bytes: [UInt8]) { pending = (Array(pending) + bytes)[...] }
 
-    /// Whether what `next` does not take can no longer become a frame.
+    /// Whether more bytes are pending than any valid frame could have.
     package var isDamaged: Bool { pending.count > 2 * Self.frameBytes }
 
-    /// What the next frame holds; nil if it is not all there, or is damaged.
+    /// The content of the next frame; nil if it is incomplete or damaged.
     package mutating func next() -> [UInt8]? {
         let (size, count) = pending.withUnsafeBytes {
             (ZSTD_findFrameCompressedSize($0.baseAddress, $0.count), ZSTD_getFrameContentSize($0.baseAddress, $0.count))

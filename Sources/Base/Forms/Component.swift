@@ -26,7 +26,7 @@ struct Component: Sendable {
     }
 
     let kind: Kind
-    /// Counts through the form. Ids in files may be missing or repeated.
+    /// A sequence number within the form. IDs in files may be missing or repeated.
     let number: Int
     /// The key of a field or the path of a container, split at its dots.
     let path: [String]

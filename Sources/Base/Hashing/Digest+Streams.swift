@@ -17,9 +17,9 @@ extension Digest {
         return Array(signature.prefix(Int(count)))
     }
 
-    /// The hash of what does not fit into memory.
+    /// The SHA-256 hash of a stream.
     ///
-    /// - Parameter fill: writes the next piece into the buffer and returns its length; 0 at the end.
+    /// - Parameter fill: writes the next chunk into the buffer and returns its length; 0 at the end.
     package static func ofPieces(_ fill: (inout [UInt8]) throws -> Int) rethrows -> [UInt8] {
         var buffer = [UInt8](repeating: 0, count: 256 << 10)
         let hash = try ofStream(by: "sha256") { add in
@@ -29,9 +29,9 @@ extension Digest {
         return hash
     }
 
-    /// The same by any algorithm; nil if this machine's OpenSSL does not have it.
+    /// The hash of a stream with any algorithm; nil if this machine's OpenSSL does not have it.
     ///
-    /// - Parameter feed: hands each piece to the function that it gets.
+    /// - Parameter feed: calls its argument with each chunk.
     package static func ofStream(by algorithm: String, _ feed: ((ArraySlice<UInt8>) -> Void) throws -> Void) rethrows
         -> [UInt8]?
     {

@@ -5,7 +5,7 @@ package enum Digest {
     /// The 32 bytes of the hash.
     package static func of(_ bytes: [UInt8]) -> [UInt8] { bytes.withUnsafeBytes { of(bytes: $0) } }
 
-    /// The same for bytes that are in no array.
+    /// The same for a raw buffer.
     package static func of(bytes: UnsafeRawBufferPointer) -> [UInt8] {
         var hash = [UInt8](repeating: 0, count: 32)
         let isDone = EVP_Digest(bytes.baseAddress, bytes.count, &hash, nil, EVP_sha256(), nil) == 1
@@ -13,7 +13,7 @@ package enum Digest {
         return hash
     }
 
-    /// Compares in a time that does not depend on where the two differ.
+    /// Compares in constant time.
     package static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
         left.count == right.count && CRYPTO_memcmp(left, right, left.count) == 0
     }

@@ -1,6 +1,5 @@
-// All of these are public and frozen, though only the project uses them: release builds inline and specialise across
-// modules only what is public (`docs/internals/storage.md`). A literal in the place of one says what it is by that
-// place.
+// These types are public and frozen, although only this project uses them, because release builds inline and specialise
+// only public declarations across modules (`docs/internals/storage.md`).
 
 /// Identifies a server of the cluster. Never reused: a node whose disk was lost comes back under a new identifier.
 @frozen
@@ -27,8 +26,8 @@ public struct GroupID: RawRepresentable, Hashable, Comparable, Sendable {
     @inlinable public static func < (left: GroupID, right: GroupID) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// One life of a group. A group that is deleted and made again under the same identifier has another incarnation, so
-/// that entries and messages of the old one are never mistaken for its own.
+/// Distinguishes a group from an earlier, deleted one with the same ID, so that the old one's entries and messages are
+/// never mistaken for its own.
 @frozen
 public struct IncarnationID: RawRepresentable, Hashable, Sendable {
     public let rawValue: UInt64
@@ -94,7 +93,7 @@ extension LogIndex: ExpressibleByIntegerLiteral {
     @inlinable public init(integerLiteral value: UInt64) { self.init(value) }
 }
 
-// MARK: As people read them
+// MARK: Descriptions
 
 extension NodeID: CustomStringConvertible { public var description: String { String(rawValue) } }
 extension GroupID: CustomStringConvertible { public var description: String { String(rawValue) } }

@@ -1,8 +1,8 @@
-// Both kinds of time are milliseconds since 1970, by different clocks: none is taken for the other, and what turns one
-// into the other stands here. A duration is a bare number of milliseconds.
+// Both kinds of time are milliseconds since 1970, but by different clocks, so they are distinct types with explicit
+// conversions. A duration is a plain number of milliseconds.
 
-/// The time of a group: the same for all its replicas, it moves on with their log and never goes back. What is due or
-/// has happened in the state goes by it.
+/// A group's logical time. It is the same on all replicas, advances with the log and never goes back. All timestamps
+/// and deadlines in the state use it.
 @frozen
 public struct GroupTime: RawRepresentable, Hashable, Comparable, Sendable {
     public let rawValue: Int64
@@ -10,8 +10,8 @@ public struct GroupTime: RawRepresentable, Hashable, Comparable, Sendable {
     @inlinable public init(rawValue: Int64) { self.rawValue = rawValue }
     @inlinable public init(_ rawValue: Int64) { self.rawValue = rawValue }
 
-    /// What a leader that knows nothing but its clock takes the group's time to be. Where the group is ahead of that,
-    /// its time stands still.
+    /// The group time that a leader's clock proposes. If the group is already ahead of it, the group's time stands
+    /// still.
     @inlinable public init(by clock: WallTime) { self.init(clock.rawValue) }
 
     @inlinable public static var min: GroupTime { GroupTime(.min) }
@@ -33,7 +33,7 @@ public struct GroupTime: RawRepresentable, Hashable, Comparable, Sendable {
     @inlinable public static func < (left: GroupTime, right: GroupTime) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// What a node takes the time to be. Nodes differ, and with another start or another leader it may jump.
+/// A node's wall-clock time. It differs between nodes, and may jump on a restart or a change of leader.
 @frozen
 public struct WallTime: RawRepresentable, Hashable, Comparable, Sendable {
     public let rawValue: Int64
@@ -41,7 +41,7 @@ public struct WallTime: RawRepresentable, Hashable, Comparable, Sendable {
     @inlinable public init(rawValue: Int64) { self.rawValue = rawValue }
     @inlinable public init(_ rawValue: Int64) { self.rawValue = rawValue }
 
-    /// When a leader's clock gets to a time of its group.
+    /// The wall time at which a leader's clock reaches a group time.
     @inlinable public init(reaching time: GroupTime) { self.init(time.rawValue) }
 
     @inlinable public static var min: WallTime { WallTime(.min) }
@@ -66,7 +66,7 @@ extension WallTime: ExpressibleByIntegerLiteral {
     @inlinable public init(integerLiteral value: Int64) { self.init(value) }
 }
 
-// MARK: As people read them
+// MARK: Descriptions
 
 extension GroupTime: CustomStringConvertible { public var description: String { String(rawValue) } }
 extension WallTime: CustomStringConvertible { public var description: String { String(rawValue) } }

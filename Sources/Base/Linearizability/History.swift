@@ -1,25 +1,24 @@
-/// What a client knows of the end of an operation. The three must never be mixed: to take "unknown" for "failed" is the
-/// commonest mistake of such testers.
+/// The outcome of an operation as its client knows it. Treating "unknown" as "failed" is a common mistake in such
+/// checkers.
 package enum Outcome<Output: Hashable & Sendable>: Hashable, Sendable {
     /// Answered; the operation took effect between invocation and completion.
     case ok(Output)
-    /// Surely without effect, now and for ever.
+    /// Definitely had no effect, and never will.
     case failed
-    /// Perhaps with effect, at any time after the invocation.
+    /// May take effect at any time after the invocation.
     case unknown
 }
 
-/// One operation of a client: what it asked, when, and what came of it. Plain values, so that a history is easily
-/// written to a file and read back.
+/// One client operation with its times and outcome. Plain values, so that a history is easy to serialise.
 package struct Operation<Input: Sendable, Output: Hashable & Sendable>: Sendable {
     /// The object it is about. Objects are checked one by one, which is right because linearizability is local
     /// (Herlihy and Wing, 1990, section 3.2).
     package var key: String
-    /// Who asked; only for the reader of a counterexample.
+    /// Only for display in a counterexample.
     package var client: UInt64
     /// Times in any unit, of one clock for the whole history.
     package var invoked: Int64
-    /// Nil if no answer came; then the outcome is not `ok`.
+    /// Nil if there was no response; the outcome is then not `ok`.
     package var completed: Int64?
     package var input: Input
     package var outcome: Outcome<Output>
@@ -41,7 +40,7 @@ package struct Operation<Input: Sendable, Output: Hashable & Sendable>: Sendable
     }
 }
 
-/// What an object does when one operation at a time is applied to it.
+/// The sequential specification of an object.
 package protocol SequentialModel: Sendable {
     associatedtype State: Hashable & Sendable
     associatedtype Input: Sendable
@@ -52,11 +51,11 @@ package protocol SequentialModel: Sendable {
 
     /// The state after an operation.
     ///
-    /// - Parameter output: what was answered; nil if nobody knows, which fits every answer.
-    /// - Returns: nil if the object, in this state, would not have answered so.
+    /// - Parameter output: the response; nil if it is unknown, which matches any response.
+    /// - Returns: nil if the object could not have given that response in this state.
     func state(after input: Input, output: Output?, from state: State) -> State?
 
-    /// Whether the operation never changes anything, so that one without an answer says nothing.
+    /// Whether the operation has no effects, so that it can be ignored if it got no response.
     func isReadOnly(_ input: Input) -> Bool
 }
 

@@ -1,13 +1,11 @@
-/// Decides whether a history could be that of one object at a time: whether every operation can be given a moment
-/// between its invocation and its completion at which it took effect (Herlihy and Wing, 1990).
+/// Decides whether a history is linearizable: whether every operation can be assigned a moment between its invocation
+/// and its completion at which it took effect (Herlihy and Wing, 1990).
 ///
-/// The search is that of Wing and Gong (1993) with Lowe's memory of configurations seen ("Testing for linearizability",
-/// 2017): the problem is NP-complete, so the number of steps is bounded, and a search that reaches the bound says
-/// `undecided`, never that all is well.
+/// It uses the search of Wing and Gong (1993) with Lowe's memoisation ("Testing for linearizability", 2017). The
+/// problem is NP-complete, so the number of steps is bounded; a search that reaches the bound returns `undecided`.
 package struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
     package typealias HistoryOperation = Operation<Model.Input, Model.Output>
 
-    /// What was found.
     package enum Verdict: Sendable {
         case linearizable
         case violated(Counterexample)
@@ -21,12 +19,12 @@ package struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
         }
     }
 
-    /// The shortest beginning of one object's history that has no order.
+    /// The shortest prefix of one object's history that is not linearizable.
     package struct Counterexample: Sendable {
         package var key: String
         /// The longest order found, in the order of effect.
         package var ordered: [HistoryOperation]
-        /// The answered operations that fit nowhere behind it, by completion.
+        /// The answered operations that cannot follow it, by completion time.
         package var unordered: [HistoryOperation]
         /// Operations without an answer that may or may not have had an effect.
         package var unanswered: [HistoryOperation]
@@ -42,7 +40,7 @@ package struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
     }
 
     /// Checks all objects of a history, in the order of their keys, up to the first that is not linearizable.
-    /// `undecided` is answered only if no other object is violated.
+    /// `undecided` is returned only if no other object has a violation.
     package func check(_ history: [HistoryOperation]) -> Verdict {
         for operation in history {
             if let problem = Self.problem(of: operation) { return .malformed(problem) }
@@ -85,8 +83,8 @@ package struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
         }
     }
 
-    /// Cuts the history after ever fewer answers, by halves: a beginning of a linearizable history is linearizable, so
-    /// there is one length at which it breaks.
+    /// Bisects for the shortest failing prefix. Any prefix of a linearizable history is linearizable, so it is well
+    /// defined.
     private func shortest(
         _ key: String,
         _ history: [HistoryOperation],
@@ -102,7 +100,7 @@ package struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
             case .none(let order):
                 broken = middle
                 best = (prefix, order)
-            // What cannot be decided is not made a counterexample.
+            // An undecided prefix is not a counterexample.
             case .found, .exhausted: sound = middle
             }
         }
@@ -126,7 +124,7 @@ extension Operation {
         if case .ok = self.outcome { self.completed } else { nil }
     }
 
-    /// The operation as known at a moment; nil if it was not asked yet.
+    /// The operation as known at a given time; nil if it had not been invoked yet.
     func cut(after time: Int64) -> Self? {
         guard self.invoked <= time else { return nil }
         guard let answered = self.answeredAt, answered > time else { return self }
@@ -143,7 +141,7 @@ extension Operation {
 }
 
 extension LinearizabilityChecker.Counterexample: CustomStringConvertible {
-    /// Operations shown of what could be ordered: the last ones, which led there.
+    /// How many of the last ordered operations are shown.
     private static var shownCount: Int { 12 }
 
     package var description: String {

@@ -1,10 +1,10 @@
-/// The search for one object: a depth-first walk over all orders that respect the times, with a memory of what was
-/// tried (Lowe, 2017). Operations without an answer are tried only where nothing answered fits: most of them are not
-/// needed, and each that is tried doubles the search.
+/// The search for one object: a memoised depth-first search over all orders that respect real time (Lowe, 2017).
+/// Unanswered operations are tried only where no answered one fits, because most are not needed and each doubles the
+/// search.
 struct LinearizationSearch<Model: SequentialModel> {
     enum Result {
         case found
-        /// The longest order there was.
+        /// Carries the longest order found.
         case none([Operation<Model.Input, Model.Output>])
         case exhausted
     }
@@ -15,8 +15,8 @@ struct LinearizationSearch<Model: SequentialModel> {
         var state: Model.State
     }
 
-    /// An invocation or an answer of an answered operation, linked in the order of time; what has taken effect is taken
-    /// out.
+    /// An invocation or response of an answered operation, in a list linked by time. Linearized operations are
+    /// unlinked.
     private struct Event {
         var operation: Int
         var isAnswer: Bool
@@ -32,7 +32,7 @@ struct LinearizationSearch<Model: SequentialModel> {
         var place: Int
     }
 
-    /// Where the search goes on.
+    /// The next candidate of the search.
     private enum Cursor {
         case event(Int)
         case unanswered(Int)
@@ -104,7 +104,7 @@ struct LinearizationSearch<Model: SequentialModel> {
             steps += 1
             if steps > self.stepLimit { return .exhausted }
             guard let choice = self.candidate(from: cursor) else {
-                // Nothing fits: what was done last was wrong.
+                // Nothing fits: backtrack.
                 guard let step = path.popLast() else { return .none(longest.map { self.operations[$0] }) }
                 self.putBack(step.choice)
                 state = step.state
@@ -172,7 +172,7 @@ struct LinearizationSearch<Model: SequentialModel> {
         let operation = self.operations[position]
         guard case .ok(let output) = operation.outcome else {
             let next = self.model.state(after: operation.input, output: nil, from: state)
-            // Without an answer and without an effect it is as well left out.
+            // An unanswered operation that has no effect can be left out.
             return next == state ? nil : next
         }
         return self.model.state(after: operation.input, output: output, from: state)

@@ -1,4 +1,4 @@
-/// What is asked of a register.
+/// An operation on a register.
 package enum RegisterInput<Value: Hashable & Sendable>: Hashable, Sendable {
     case read
     case write(Value)
@@ -6,7 +6,7 @@ package enum RegisterInput<Value: Hashable & Sendable>: Hashable, Sendable {
     case compareAndSet(expected: Value?, new: Value)
 }
 
-/// What a register answers.
+/// A register's response.
 package enum RegisterOutput<Value: Hashable & Sendable>: Hashable, Sendable {
     /// To a read; nil if the register was never written.
     case value(Value?)

@@ -2,14 +2,14 @@ import Glibc
 
 /// The machine's monotonic clock, which all of its processes share. Only differences mean something.
 package enum MonotonicClock {
-    /// Nanoseconds since some moment before.
+    /// Nanoseconds since an arbitrary point.
     package static func nanoseconds() -> Int64 {
         var now = timespec()
         clock_gettime(CLOCK_MONOTONIC, &now)
         return Int64(now.tv_sec) * 1_000_000_000 + Int64(now.tv_nsec)
     }
 
-    /// Blocks the thread, also through signals.
+    /// Blocks the thread, and resumes sleeping after a signal.
     package static func sleep(seconds: Double) {
         guard seconds > 0 else { return }
         let whole = Int(seconds)
@@ -19,7 +19,7 @@ package enum MonotonicClock {
     }
 }
 
-/// Asks again and again until there is an answer; nil when there is none in time. It blocks.
+/// Polls until `probe` returns a value; nil on a timeout. Blocks the thread.
 package func waitFor<Value>(
     seconds: Double,
     every interval: Double = 0.02,

@@ -1,6 +1,6 @@
 import Glibc
 
-/// What the system did not do for a tool or a test, in words for who started it. Nobody handles one kind differently.
+/// An operating system failure in a tool or test. It is only ever reported, so it carries just a message.
 package struct SystemFailure: Error, Hashable, Sendable, CustomStringConvertible {
     package let description: String
 

@@ -1,8 +1,8 @@
 import Glibc
 
-/// Small things that the system knows as text.
+/// Strings from the operating system.
 package enum SystemText {
-    /// The system's words for an error number.
+    /// The message for an `errno` value.
     package static func message(_ number: Int32) -> String { String(cString: strerror(number)) }
 
     /// The executable this process runs.
@@ -13,7 +13,7 @@ package enum SystemText {
         return String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 
-    /// A variable of the environment.
+    /// An environment variable.
     package static func environment(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
 
     /// All variables that this process was started with, as `NAME=VALUE`.
@@ -21,7 +21,7 @@ package enum SystemText {
         (Files.contents("/proc/self/environ") ?? []).split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    /// Where an executable lies, if it is on the usual paths.
+    /// The path of an executable in `PATH` or the standard system folders.
     package static func tool(_ name: String) -> String? {
         let paths = (Self.environment("PATH") ?? "").split(separator: ":").map { String($0) }
         return (paths + ["/usr/sbin", "/sbin", "/usr/bin", "/bin"]).map { "\($0)/\(name)" }.first {

@@ -1,4 +1,4 @@
-/// A small generator with a seed: the same numbers for the same seed on every machine (Steele, Lea and Flood, 2014).
+/// A small seeded generator that gives the same sequence on every machine (Steele, Lea and Flood, 2014).
 package struct SplitMix64: RandomNumberGenerator, Sendable {
     private var state: UInt64
 
@@ -18,9 +18,9 @@ package struct SplitMix64: RandomNumberGenerator, Sendable {
     /// A number in `0..<bound`; `bound` is at least 1.
     package mutating func next(below bound: UInt64) -> UInt64 { self.next() % bound }
 
-    /// A number from 0 on and below 1.
+    /// A number in `0..<1`.
     package mutating func fraction() -> Double { Double(self.next() >> 11) / Double(1 << 53) }
 
-    /// True in so many of a hundred cases.
+    /// True with the given probability in percent.
     package mutating func chance(_ percent: Int) -> Bool { self.next(below: 100) < percent }
 }

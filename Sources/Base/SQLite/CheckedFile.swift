@@ -1,30 +1,30 @@
 import CSQLite
 
-/// A file of `CheckedInterface`: its memory begins with ours, that of the interface below follows.
+/// A file opened through `CheckedInterface`. Its memory holds our struct, followed by the underlying VFS's.
 ///
-/// Pages of a database file carry their sum in bytes that SQLite leaves free. Frames of a write-ahead file have one
-/// already, which SQLite writes and reads only when it recovers: a chain, each frame's sum beginning with that of the
-/// frame before. So any frame can be checked with the head of the one before it. That holds because connections never
-/// write a page twice in one transaction (`cache_spill=OFF`): SQLite would put off the chain's sums until the commit.
+/// Database pages store their checksum in SQLite's reserved bytes. WAL frames already have one, which SQLite verifies
+/// only during recovery. These are chained, so a frame can be verified given the header of the previous frame. That
+/// requires that no page is written twice in one transaction (`cache_spill=OFF`); otherwise SQLite would defer the
+/// checksums until the commit.
 ///
-/// Version 2 of the interface: there is no memory map, which would show pages that nobody has looked at.
+/// Uses version 2 of the I/O methods, which has no memory mapping: mapped pages would bypass the checks.
 enum CheckedFile {
-    /// Of our part of the memory.
+    /// The size of our struct.
     static let headBytes = (MemoryLayout<csqlite_object_file>.size + 15) / 16 * 16
 
     /// `SQLITE_IOERR_DATA`, a macro with arithmetic, which Swift does not import.
     static let damagedCode: Int32 = 10 | 32 << 8
-    /// `SQLITE_IOCAP_SUBPAGE_READ`: SQLite may read parts of pages. It may not.
+    /// `SQLITE_IOCAP_SUBPAGE_READ`, which would allow SQLite to read parts of pages. It is cleared.
     private static let readsPartsFlag: Int32 = 0x0000_8000
 
-    /// What guards one file; of the connection that has opened it, and used by one thread at a time.
+    /// The checksum state of one open file. It belongs to one connection and is used by one thread at a time.
     final class Guard {
         let base: UnsafeMutablePointer<sqlite3_file>
         let path: String
         let isWriteAhead: Bool
-        /// 0 as long as it is not known.
+        /// 0 until it is known.
         var pageBytes = 0
-        /// Whether the sums of the write-ahead file are those of a big-endian machine.
+        /// Whether the WAL's checksums are big-endian.
         var isBigEndian = false
         let areSumsChecked: Bool
         /// Bytes written since the last sync.
@@ -42,7 +42,7 @@ enum CheckedFile {
 
         deinit { self.scratch?.deallocate() }
 
-        /// Memory for a page, or for a frame with its head.
+        /// A scratch buffer for a page, or for a frame with its header.
         func memory(_ count: Int) -> UnsafeMutableRawPointer {
             if let scratch, self.scratchBytes >= count { return scratch }
             self.scratch?.deallocate()
@@ -70,7 +70,7 @@ enum CheckedFile {
         _ flags: Int32,
         _ outFlags: UnsafeMutablePointer<Int32>?
     ) -> Int32 {
-        // Others (journals, temporary files) are as the interface below has them.
+        // Other files (journals, temporary files) go directly to the underlying VFS.
         guard flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL) != 0, let path else {
             return base.pointee.xOpen?(base, path, file, flags, outFlags) ?? SQLITE_CANTOPEN
         }
@@ -120,8 +120,8 @@ enum CheckedFile {
 extension CheckedFile.Guard {
     func read(_ output: UnsafeMutableRawPointer, _ count: Int, at offset: Int64) -> Int32 {
         if self.isWriteAhead { return self.readFrame(output, count, at: offset) }
-        // SQLite looks at the head of the file and at its number of changes before anybody knows how large a page is.
-        // It reads them again with the page.
+        // SQLite reads the file header and the change counter before the page size is known. It reads them again with
+        // the page.
         if offset == 0 && count == 100 || offset == 24 && count == 16 {
             let code = self.readBase(output, count, at: offset)
             if code == SQLITE_OK, offset == 0 { self.notePageBytes(output) }
@@ -136,8 +136,8 @@ extension CheckedFile.Guard {
         return self.readPart(output, count, at: offset)
     }
 
-    /// SQLite takes a page beyond the end of the file for one of zeros. In a file that has lost its end that would be a
-    /// wrong answer; only an empty file has no pages by right.
+    /// SQLite treats a page beyond the end of the file as zeros, which would hide a truncated file. Only an empty file
+    /// may lack pages.
     private func missing(_ code: Int32, _ count: Int, at offset: Int64) -> Int32 {
         guard code == Self.shortReadCode else { return code }
         var size: sqlite3_int64 = 0
@@ -156,7 +156,7 @@ extension CheckedFile.Guard {
     }
 
     private func check(_ page: UnsafeMutableRawPointer, _ count: Int, at offset: Int64) -> Int32 {
-        // Byte 20 of the file's head: what SQLite leaves at the end of each page.
+        // Byte 20 of the file header is the number of reserved bytes per page.
         if offset == 0, page.load(fromByteOffset: 20, as: UInt8.self) != PageSum.byteCount { return SQLITE_NOTADB }
         let number = UInt64(offset / Int64(count)) + 1
         guard self.areSumsChecked else { return SQLITE_OK }
@@ -164,7 +164,7 @@ extension CheckedFile.Guard {
         return self.report(.page(number))
     }
 
-    /// A part of a page: the whole page is read and checked.
+    /// Reads part of a page by reading and verifying the whole page.
     private func readPart(_ output: UnsafeMutableRawPointer, _ count: Int, at offset: Int64) -> Int32 {
         let pageBytes = Int64(self.pageBytes)
         guard pageBytes > 0, offset / pageBytes == (offset + Int64(count) - 1) / pageBytes else {
@@ -180,8 +180,8 @@ extension CheckedFile.Guard {
         return SQLITE_OK
     }
 
-    /// Whoever leaves many megabytes to one sync has the disk busy for so long that others wait a tenth of a second for
-    /// theirs, as the log does for every command.
+    /// Syncing many megabytes at once can delay other syncs by 100 ms, including the log's, on which every command
+    /// waits.
     private static let mostUnsyncedBytes = 4 << 20
 
     func write(_ input: UnsafeRawPointer, _ count: Int, at offset: Int64) -> Int32 {
@@ -201,7 +201,7 @@ extension CheckedFile.Guard {
         guard !self.isWriteAhead, PageSum.isPageSize(count), offset % Int64(count) == 0 else {
             return write?(self.base, input, Int32(count), offset) ?? SQLITE_IOERR
         }
-        // SQLite's memory is not ours to change.
+        // SQLite's buffer must not be modified.
         let page = self.memory(count)
         page.copyMemory(from: input, byteCount: count)
         PageSum.store(in: page, count: count, number: UInt64(offset / Int64(count)) + 1)
@@ -215,7 +215,8 @@ extension CheckedFile.Guard {
     private static let walHeaderBytes: Int64 = 32
     private static let frameHeaderBytes: Int64 = 24
 
-    /// Reads the page of a frame and checks it; anything else is SQLite's own recovery, which checks what it reads.
+    /// Reads and verifies the page of a frame. Any other read is part of SQLite's recovery, which verifies what it
+    /// reads.
     private func readFrame(_ output: UnsafeMutableRawPointer, _ count: Int, at offset: Int64) -> Int32 {
         let inFrames = offset - Self.walHeaderBytes - Self.frameHeaderBytes
         guard inFrames >= 0, count >= 512 else { return self.readBase(output, count, at: offset) }
@@ -227,7 +228,7 @@ extension CheckedFile.Guard {
         let number = inFrames / frameBytes
         let start = Self.walHeaderBytes + number * frameBytes
         let frame = self.memory(Int(frameBytes))
-        // The sums that the frame's begin with: those of the frame before, or of the file's head.
+        // The frame's checksum continues from that of the previous frame, or of the WAL header.
         let sumsBefore = number == 0 ? 24 : start - frameBytes + 16
         var code = self.readBase(frame, 8, at: sumsBefore)
         guard code == SQLITE_OK else { return code }

@@ -1,14 +1,13 @@
 import CSQLite
 import Synchronization
 
-/// SQLite's file system interface ("The OS backend (VFS) to SQLite") laid over another one: every page is written with
-/// a sum and compared with it when it is read (`docs/internals/storage.md`). A page that is not what was written is an
-/// error (`SQLITE_IOERR_DATA`) before anybody has seen it.
+/// A VFS shim ("The OS backend (VFS) to SQLite") that writes a checksum with every page and verifies it on every read
+/// (`docs/internals/storage.md`). A damaged page fails with `SQLITE_IOERR_DATA` before SQLite sees it.
 ///
-/// Registered under a name of its own as long as a connection uses it. Databases that are opened by ATTACH are guarded
-/// as well: SQLite opens them through the interface of the connection.
+/// It stays registered under its own name while a connection uses it. Attached databases are covered too, because
+/// SQLite opens them through the connection's VFS.
 ///
-/// `@unchecked Sendable`: the memory of the interface is written once, in `init`.
+/// `@unchecked Sendable`: the VFS struct is written only in `init`.
 final class CheckedInterface: @unchecked Sendable {
     let name: UnsafeMutablePointer<CChar>
     private let interface: UnsafeMutablePointer<sqlite3_vfs>
@@ -18,10 +17,10 @@ final class CheckedInterface: @unchecked Sendable {
     }
 
     private static let known = Mutex<[String: Weak]>([:])
-    /// The one over the operating system's stays for good.
+    /// The shim over the default VFS is never unregistered.
     private static let system = Mutex<CheckedInterface?>(nil)
 
-    /// The interface over the one of this name; nil is the operating system's.
+    /// The shim over the VFS of this name; nil means the default VFS.
     static func over(_ name: String?) throws -> CheckedInterface {
         guard let name else {
             return try self.system.withLock { system in
@@ -68,7 +67,7 @@ final class CheckedInterface: @unchecked Sendable {
     ) -> sqlite3_vfs {
         var interface = sqlite3_vfs()
         interface.iVersion = 2
-        // The base's own part of each file follows ours.
+        // The underlying VFS's part of each file struct follows ours.
         interface.szOsFile = Int32(CheckedFile.headBytes) + base.pointee.szOsFile
         interface.mxPathname = base.pointee.mxPathname
         interface.zName = name

@@ -1,6 +1,6 @@
 import CSQLite
 
-/// The table of C functions of `CheckedFile`. They cannot capture anything: what they need stands in the file.
+/// The I/O methods of `CheckedFile`. C functions cannot capture context, so their state is in the file struct.
 enum CheckedMethods {
     /// Written once and only read from then on.
     nonisolated(unsafe) static let table: UnsafeMutablePointer<sqlite3_io_methods> = {

@@ -28,9 +28,9 @@ struct CheckpointGuard {
         if self.isCheckpointing, self.firstSalt == nil { self.firstSalt = self.salt }
     }
 
-    /// Notes that locks were taken or released.
+    /// Records that locks were taken or released.
     ///
-    /// - Returns: false for a lock that must be given back.
+    /// - Returns: false for a lock that must be released again.
     mutating func admits(lock offset: Int32, flags: Int32) -> Bool {
         guard flags & SQLITE_SHM_EXCLUSIVE != 0 else { return true }
         let isTaken = flags & SQLITE_SHM_LOCK != 0

@@ -1,17 +1,17 @@
 import CSQLite
 
-/// Which columns statements set, for one connection: what SQLite says while it compiles a statement is kept by the
-/// statement and shown to the hook while it runs. Column n is bit n.
+/// Tracks which columns a connection's statements set. The authorizer reports them during compilation, the statement
+/// stores them, and the pre-update hook reads them while it runs. Column n is bit n.
 struct ColumnMarks {
     /// Any column may be set.
     static let all = UInt64.max
 
-    /// Of the statement that runs.
+    /// The columns of the running statement.
     var running = ColumnMarks.all
-    /// Of the statement that is being compiled.
+    /// The columns of the statement being compiled.
     private var compiling: UInt64 = 0
     private var compilingTable: UnsafePointer<RowCounter.Table>?
-    /// Whether SQLite says anything.
+    /// Whether the authorizer is installed.
     var isActive = false
 
     mutating func beginCompiling() {
@@ -22,7 +22,7 @@ struct ColumnMarks {
     /// The columns of the statement that was compiled.
     var compiled: UInt64 { self.isActive && self.compiling != 0 ? self.compiling : ColumnMarks.all }
 
-    /// SQLite tells of each column that the statement sets.
+    /// Called for each column that the statement sets.
     mutating func note(_ table: UnsafePointer<RowCounter.Table>, _ column: UnsafePointer<CChar>) {
         let position = table.pointee.columns.firstIndex { sqlite3_stricmp($0, column) == 0 }
         guard let position, position < 63, self.compilingTable == nil || self.compilingTable == table else {

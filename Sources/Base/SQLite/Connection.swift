@@ -1,20 +1,21 @@
 import CSQLite
 
-/// Done once, before whatever else this program asks SQLite for: any call starts it, and then it changes nothing.
+/// Must run before any other SQLite call: the first call initialises the library, after which it cannot be configured.
 let configuration: Void = { _ = csqlite_configure() }()
 
-/// Owns one `sqlite3` handle and closes it when the last user is gone: the database, its statements, its interrupters.
+/// Owns one `sqlite3` handle, shared by the database, its statements and its interrupters, and closes it after the
+/// last.
 ///
-/// `@unchecked Sendable`: the handle is opened without SQLite's own mutex and is used by one thread at a time, which
-/// `Database` leaves to its owner, being no `Sendable` itself. Only `Interrupter` reaches it from other threads, with
-/// the one call that SQLite allows from anywhere as long as the handle is open, which the reference guarantees.
+/// `@unchecked Sendable`: the handle has no SQLite mutex and is used by one thread at a time, which is why `Database`
+/// is not `Sendable`. Only `Interrupter` uses it from other threads, with the one call that SQLite allows from any
+/// thread while the handle is open, which its reference guarantees.
 final class Connection: @unchecked Sendable {
     let handle: OpaquePointer
-    /// Guards the pages; stays registered as long as it is used.
+    /// The checksumming VFS, which stays registered while it is referenced.
     private let interface: CheckedInterface
-    /// Freed with the connection. Not a property: this is written for every step of a statement.
+    /// Freed with the connection. A pointer rather than a stored property, because every statement step writes it.
     let marks: UnsafeMutablePointer<ColumnMarks>
-    /// Why a virtual table failed, for whoever runs the statement.
+    /// The error of a virtual table, for the statement to rethrow.
     var failure: (any Error)?
 
     init(path: String, options: DatabaseOptions) throws {
@@ -46,13 +47,13 @@ final class Connection: @unchecked Sendable {
         self.interface = interface
         self.marks = UnsafeMutablePointer<ColumnMarks>.allocate(capacity: 1)
         self.marks.initialize(to: ColumnMarks())
-        // Counts for a new file; one that is there is as it is.
+        // Applies only to a new file.
         var sumBytes = Int32(PageSum.byteCount)
         sqlite3_file_control(handle, "main", SQLITE_FCNTL_RESERVE_BYTES, &sumBytes)
     }
 
     deinit {
-        // The "v2" form also accepts statements that are finalized later; there are none, for they hold a reference.
+        // The "v2" form tolerates unfinalized statements; there are none, because each holds a reference.
         sqlite3_close_v2(self.handle)
         self.marks.deallocate()
     }
@@ -75,12 +76,12 @@ final class Connection: @unchecked Sendable {
     }
 }
 
-/// Ends a running query of a connection from any thread.
+/// Interrupts a connection's running query from any thread.
 package struct Interrupter: Sendable {
     private let connection: Connection
 
     init(_ connection: Connection) { self.connection = connection }
 
-    /// What runs now on the connection fails with an error whose `isInterrupted` is true; nothing happens if none runs.
+    /// The running statement, if any, fails with an error whose `isInterrupted` is true.
     package func interrupt() { sqlite3_interrupt(self.connection.handle) }
 }

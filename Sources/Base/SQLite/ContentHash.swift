@@ -1,4 +1,4 @@
-/// 128 bits that stand for some content. Two lanes of 64 bits; made to notice accidents and faults, not forgery.
+/// A 128-bit hash in two 64-bit lanes. It detects accidental corruption, not forgery.
 package struct ContentHash: Hashable, Sendable {
     package var first: UInt64
     package var second: UInt64
@@ -8,7 +8,7 @@ package struct ContentHash: Hashable, Sendable {
         self.second = second
     }
 
-    /// Sums of hashes stand for sets: order does not matter, and what was added can be taken away again.
+    /// A sum of hashes represents a set: order does not matter, and a member can be subtracted again.
     @inline(__always)
     package static func + (left: ContentHash, right: ContentHash) -> ContentHash {
         ContentHash(first: left.first &+ right.first, second: left.second &+ right.second)
@@ -20,17 +20,17 @@ package struct ContentHash: Hashable, Sendable {
     }
 }
 
-/// Hashes a sequence of words and bytes. The result is the same on every machine and in every version: it is stored and
-/// compared between nodes.
+/// Hashes a sequence of words and bytes. The result must be the same on every machine and in every version, because it
+/// is stored and compared between nodes.
 ///
-/// Each step of a lane can be undone for a known word, so contents of equal length that differ in one word never
-/// have equal hashes; for anything else the chance is that of 128 random bits. The last mixing is the finalizer of
-/// MurmurHash3 (A. Appleby, public domain) with the constants of D. Stafford's "Mix13".
+/// Each step of a lane is invertible for a known word, so inputs of equal length that differ in one word never collide;
+/// other inputs collide like 128 random bits. The final mix is the finalizer of MurmurHash3 (A. Appleby, public domain)
+/// with the constants of D. Stafford's "Mix13".
 package struct ContentHasher: Sendable {
     private var first: UInt64
     private var second: UInt64
 
-    /// - Parameter seed: tells contents of different kinds apart.
+    /// - Parameter seed: separates different kinds of content.
     @inline(__always)
     package init(seed: UInt64) {
         self.first = seed &+ 0x243F_6A88_85A3_08D3
@@ -45,8 +45,8 @@ package struct ContentHasher: Sendable {
         self.second = second << 31 | second >> 33
     }
 
-    /// Adds bytes without their number: `add` that as well where it is not known otherwise. Equal to adding pieces one
-    /// after the other, if all but the last are multiples of eight bytes.
+    /// Adds bytes without their count, which the caller adds if it is not implied. Adding them in chunks gives the same
+    /// result if all but the last are multiples of eight bytes.
     package mutating func add(_ bytes: UnsafeRawBufferPointer) {
         var position = 0
         var hasher = self
@@ -58,7 +58,7 @@ package struct ContentHasher: Sendable {
         self = hasher
     }
 
-    /// Adds the number of bytes and the bytes; few of them together in one word.
+    /// Adds the count and the bytes. Up to seven bytes share one word with the count.
     @inline(__always)
     mutating func addCounted(_ bytes: UnsafeRawBufferPointer) {
         guard bytes.count > 7 else {
@@ -68,7 +68,7 @@ package struct ContentHasher: Sendable {
         self.add(bytes)
     }
 
-    /// What is left of less than eight bytes, the first one lowest.
+    /// The last bytes, fewer than eight, as a little-endian word.
     @inline(__always)
     private static func partialWord(_ bytes: UnsafeRawBufferPointer, from start: Int) -> UInt64 {
         var word: UInt64 = 0
@@ -85,7 +85,7 @@ package struct ContentHasher: Sendable {
         ContentHash(first: Self.mix(self.first), second: Self.mix(self.second))
     }
 
-    /// What was added so far, for who mixes it further.
+    /// The unfinalized state, for callers that mix it further.
     @inline(__always)
     var lanes: (first: UInt64, second: UInt64) { (self.first, self.second) }
 

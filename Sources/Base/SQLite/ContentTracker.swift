@@ -1,17 +1,16 @@
 import CSQLite
 
-/// Keeps the sum of the hashes of all rows of some tables, from the changes that a connection makes to them
-/// ("The pre-update hook"). Counts what statements do, whatever becomes of their transaction: the owner puts `content`
-/// back after a rollback, of a savepoint too. Of a statement that fails, what it had done counts as well.
+/// Maintains the sum of the hashes of all rows of some tables, from a connection's changes ("The pre-update hook"). It
+/// ignores transactions: the owner restores `content` after a rollback, including one to a savepoint. The partial
+/// changes of a failed statement count too.
 ///
-/// Set up before statements are compiled: SQLite then deletes row by row where it would drop a whole table's pages,
-/// and tells which columns a statement sets ("Compile-Time Authorization Callbacks"): an update is looked at in these
-/// columns alone.
+/// Install it before compiling statements. SQLite then deletes row by row instead of dropping a table's pages, and
+/// reports which columns a statement sets ("Compile-Time Authorization Callbacks"), so an update hashes only those.
 package final class ContentTracker {
-    /// A table whose rows count, or one that is known not to.
+    /// A table that is tracked, or explicitly ignored.
     package struct Table: Hashable, Sendable {
         package var name: String
-        /// Part of every row's hash, for ever. Nil for a table that does not count.
+        /// Part of every row's hash, so it must never change. Nil for an ignored table.
         package var number: UInt64?
 
         package init(name: String, number: UInt64?) {
@@ -21,9 +20,9 @@ package final class ContentTracker {
     }
 
     package struct Content: Hashable, Sendable {
-        /// Of all rows that are there.
+        /// The sum over all existing rows.
         package var rows: ContentHash
-        /// Of all rows that were deleted while `isMovingOut` was set.
+        /// The sum over all rows deleted while `isMovingOut` was set.
         package var movedOut: ContentHash
 
         package init(rows: ContentHash = ContentHash(), movedOut: ContentHash = ContentHash()) {
@@ -43,15 +42,15 @@ package final class ContentTracker {
         set { self.counter.pointee.isMovingOut = newValue }
     }
 
-    /// The rows that were deleted while `isMovingOut` was set, since this was last asked: the numbers of their tables,
-    /// and their row ids where they have any.
+    /// Returns and clears the rows deleted while `isMovingOut` was set: their table numbers, and row IDs if they have
+    /// any.
     package func takeMovedRows() -> [(table: UInt64, key: Int64?)] {
         let rows = self.counter.pointee.movedRows
         self.counter.pointee.movedRows.removeAll(keepingCapacity: true)
         return rows
     }
 
-    /// What a value could not be read for; `content` means nothing then.
+    /// The error from reading a value; `content` is then invalid.
     package var failure: SQLiteError? {
         self.counter.pointee.failureCode.map {
             SQLiteError(extendedCode: $0, message: String(cString: sqlite3_errstr($0)), operation: "reading a row")
@@ -108,7 +107,7 @@ package final class ContentTracker {
         self.counter.deallocate()
     }
 
-    /// Puts back what was there before; what failed since is undone.
+    /// Restores earlier content after a rollback, and clears any failure.
     package func restore(_ content: Content) {
         self.counter.pointee.content = content
         self.counter.pointee.failureCode = nil
@@ -147,8 +146,7 @@ extension RowCounter.Table {
 }
 
 extension Database {
-    /// Counts from now on what this connection changes in tables, which are there already. A connection has one tracker
-    /// at a time: the last one.
+    /// Starts tracking this connection's changes to existing tables. Replaces any earlier tracker.
     package func trackContent(of tables: [ContentTracker.Table]) throws -> ContentTracker {
         try ContentTracker(self, tables: tables)
     }

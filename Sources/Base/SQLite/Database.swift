@@ -12,11 +12,11 @@ package final class Database {
     }
 
     package enum CheckpointMode: Sendable {
-        /// As much as can be done without waiting for anybody.
+        /// Copies as much as possible without waiting.
         case passive
-        /// Everything, so that the next commit may begin anew at the head of the WAL.
+        /// Copies everything, so that the next commit can restart the WAL.
         case restart
-        /// Everything, and the WAL file is cut to nothing.
+        /// Copies everything and truncates the WAL file.
         case truncate
     }
 
@@ -38,7 +38,7 @@ package final class Database {
     }
 
     package let path: String
-    /// The file system interface; nil is the operating system's.
+    /// The VFS; nil is the default one.
     let vfs: String?
     let connection: Connection
     private let observer: ConnectionObserver
@@ -53,10 +53,10 @@ package final class Database {
         let (seconds, attoseconds) = options.busyTimeout.components
         let milliseconds = seconds * 1000 + attoseconds / 1_000_000_000_000_000
         sqlite3_busy_timeout(connection.handle, Int32(clamping: milliseconds))
-        // A reader is exclusive before its first read, which would make the file of the shared memory.
+        // A reader must be exclusive before its first read, which would otherwise create the shared-memory file.
         var pragmas = options.isExclusive && options.access == .readOnly ? "PRAGMA locking_mode=EXCLUSIVE;" : ""
         pragmas += "PRAGMA foreign_keys=OFF; PRAGMA cache_size=-\(options.cacheBytes / 1024);"
-        // Without spilling a page gets into the write-ahead file once in a transaction, which `CheckedFile` rests on.
+        // Without spilling, a page is written to the WAL once per transaction, which `CheckedFile` relies on.
         pragmas += "PRAGMA cache_spill=OFF; PRAGMA temp_store=MEMORY;"
         if options.isExclusive { pragmas += "PRAGMA locking_mode=EXCLUSIVE;" }
         if options.access != .readOnly {
@@ -78,10 +78,10 @@ package final class Database {
 
     // MARK: Statements
 
-    /// Compiles a statement for use again and again.
+    /// Compiles a statement for repeated use.
     package func prepare(_ sql: String) throws -> Statement { try Statement(self.connection, sql: sql) }
 
-    /// Runs one or more statements that need no values and whose rows nobody wants.
+    /// Runs one or more statements without parameters, and discards their rows.
     package func execute(_ sql: String) throws {
         self.connection.marks.pointee.running = ColumnMarks.all
         try self.connection.check(sqlite3_exec(self.connection.handle, sql, nil, nil, nil), sql)
@@ -109,7 +109,7 @@ package final class Database {
 
     package var lastInsertRowID: Int64 { sqlite3_last_insert_rowid(self.connection.handle) }
 
-    /// The number that the owner keeps in the file's header (`PRAGMA user_version`), by custom its schema version.
+    /// `PRAGMA user_version`, by convention the schema version.
     package func userVersion() throws -> Int64 { try self.int64("PRAGMA user_version") ?? 0 }
 
     /// Keeps SQLite from deleting the write-ahead file when this connection closes.
@@ -133,7 +133,7 @@ package final class Database {
 
     package func commit() throws { try self.commitStatement.run() }
 
-    /// Undoes the open transaction; does nothing if SQLite has already done so after an error.
+    /// Rolls back the open transaction, unless SQLite has already done so after an error.
     package func rollback() throws {
         guard self.isInTransaction else { return }
         try self.rollbackStatement.run()
@@ -144,10 +144,10 @@ package final class Database {
     /// Opens a savepoint. Names are identifiers of our own code, never input; one name may be open several times.
     package func savepoint(_ name: String) throws { try self.savepointStatements(name).begin.run() }
 
-    /// Keeps what was done since the innermost savepoint of that name, as part of what is around it.
+    /// Merges the innermost savepoint of that name into the enclosing transaction.
     package func release(_ name: String) throws { try self.savepointStatements(name).release.run() }
 
-    /// Undoes what was done since the innermost savepoint of that name, and closes it.
+    /// Rolls back to the innermost savepoint of that name, and releases it.
     package func rollback(to name: String) throws {
         let statements = try self.savepointStatements(name)
         try statements.rollback.run()
@@ -216,15 +216,15 @@ package final class Database {
 
     // MARK: Limits
 
-    /// Gives back the memory of the parsed schema. The next statement that needs it reads it again, and those that are
-    /// prepared compile themselves anew. Files, locks and settings stay. Not while a statement runs.
+    /// Frees the parsed schema. The next statement that needs it reads it again, and prepared statements recompile
+    /// themselves. Files, locks and settings are unaffected. Must not be called while a statement runs.
     package func unloadSchema() throws { try self.execute("PRAGMA writable_schema=RESET") }
 
-    /// Lets other threads end what runs on this connection.
+    /// Lets other threads interrupt this connection's statements.
     package var interrupter: Interrupter { Interrupter(self.connection) }
 
-    /// Asks `shouldContinue` about every `instructions` steps of SQLite's machine, a few of which make up a row; false
-    /// ends the running statement with an error whose `isInterrupted` is true.
+    /// Calls `shouldContinue` about every `instructions` virtual machine instructions (a row takes a few). Returning
+    /// false fails the running statement with an error whose `isInterrupted` is true.
     package func setProgressHandler(every instructions: Int32, _ shouldContinue: (() -> Bool)?) {
         self.observer.setProgressHandler(every: instructions, shouldContinue)
     }
@@ -238,7 +238,7 @@ package final class Database {
     }
 }
 
-/// A function of SQL that is written in Swift.
+/// An SQL function written in Swift.
 private final class TextFunction {
     let body: ([UInt8]) -> [UInt8]
 
@@ -246,8 +246,7 @@ private final class TextFunction {
 }
 
 extension Database {
-    /// Adds a function of one text to the SQL of this connection; null stays null. The same text must give the same
-    /// result.
+    /// Adds an SQL function of one text argument to this connection; NULL maps to NULL. It must be deterministic.
     package func addFunction(_ name: String, _ body: @escaping ([UInt8]) -> [UInt8]) throws {
         let code = sqlite3_create_function_v2(
             self.connection.handle,
@@ -274,7 +273,7 @@ extension Database {
     }
 }
 
-/// What SQLite calls back, on the thread that uses the connection.
+/// Receives SQLite's callbacks, on the thread that uses the connection.
 private final class ConnectionObserver {
     private let connection: Connection
     private var shouldContinue: (() -> Bool)?

@@ -1,23 +1,24 @@
 import CSQLite
 
 extension Database {
-    /// Copies the whole database into a new file, as this connection's open transaction sees it; without one, as it is
-    /// at the first step. Writers go on meanwhile. The copy is complete without a write-ahead file, and not synced.
-    /// ("SQLite Backup API"; it begins anew when it meets changes, which an open transaction does not.)
+    /// Copies the database into a new file, as this connection's open transaction sees it, or else as of the first
+    /// step. Writers continue meanwhile. The copy needs no WAL and is not synced. Uses the "SQLite Backup API", which
+    /// restarts on concurrent changes unless a transaction is open.
     ///
     /// - Parameters:
-    ///   - path: of a file that is not there yet.
-    ///   - vfs: the file system interface of the copy, nil for the operating system's.
+    ///   - path: a file that does not exist yet.
+    ///   - vfs: the VFS of the copy; nil for the default one.
     ///   - pagesPerStep: pages that are copied between two calls of `afterStep`.
-    ///   - afterStep: told how many pages are copied and how many there are; may wait; ends the copying by throwing.
-    /// - Throws: `SQLiteError`; what is in the file then is of no use.
+    ///   - afterStep: receives the copied and total page counts; may block, or throw to cancel.
+    /// - Throws: `SQLiteError`; the file is then unusable.
     package func copy(
         to path: String,
         vfs: String?,
         pagesPerStep: Int32 = 2_048,
         _ afterStep: (_ done: Int, _ total: Int) throws -> Void = { _, _ in }
     ) throws {
-        // Not WAL, and alone: the pages go straight into the file. The pages themselves say that the copy uses WAL.
+        // No journal and an exclusive lock, so pages go straight into the file. The copied header still selects WAL
+        // mode.
         let target = try Connection(path: path, options: DatabaseOptions(access: .create, vfs: vfs))
         let pragmas = "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA locking_mode=EXCLUSIVE"
         try target.check(sqlite3_exec(target.handle, pragmas, nil, nil, nil), "opening '\(path)'")

@@ -5,7 +5,7 @@ package struct DatabaseOptions: Sendable, Hashable {
         case readOnly
         /// The file must exist.
         case readWrite
-        /// A missing file is made.
+        /// A missing file is created.
         case create
     }
 
@@ -39,7 +39,7 @@ package struct DatabaseOptions: Sendable, Hashable {
     package var isExclusive: Bool
     /// The size of the WAL in pages at which a commit checkpoints; 0 leaves checkpoints to the owner.
     package var autocheckpointPages: Int
-    /// The file system interface to use; nil is the operating system's.
+    /// The VFS to use; nil is the default one.
     package var vfs: String?
     /// Whether the path may be a `file:` URI, whose parameters override these options.
     package var acceptsURI = false

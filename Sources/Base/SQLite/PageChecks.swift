@@ -1,12 +1,11 @@
 import CSQLite
 import Synchronization
 
-/// Whether pages are compared with their sums when they are read: always, but for tests of tests.
+/// Whether page checksums are verified on read. They are turned off only to validate the tests.
 package enum PageChecks {
     private static let off = Mutex<Set<String>>([])
 
-    /// From now on nobody looks at the sums of pages that are read through this interface. Frames of write-ahead files
-    /// are looked at all the same.
+    /// Stops verifying the pages read through this VFS. WAL frames are still verified.
     package static func turnOff(vfs: String) { self.off.withLock { _ = $0.insert(vfs) } }
 
     static func areOn(_ interface: UnsafeMutablePointer<sqlite3_vfs>) -> Bool {

@@ -1,14 +1,14 @@
 import Glibc
 import Synchronization
 
-/// A page that is not what was written.
+/// A page whose checksum does not match.
 package struct PageDamage: Error, Hashable, Sendable, CustomStringConvertible {
     package enum Place: Hashable, Sendable {
         /// A page of the database file, from 1 on.
         case page(UInt64)
         /// A frame of the write-ahead file, from 1 on.
         case frame(UInt64)
-        /// The head of the write-ahead file.
+        /// The header of the write-ahead file.
         case header
     }
 
@@ -29,17 +29,16 @@ package struct PageDamage: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What the file system interface has found while a call of SQLite's ran, for the error that is made of it: SQLite
-/// itself only says that a page's sum is wrong.
+/// Passes details of damage from the VFS to the resulting error, since SQLite reports only a result code.
 enum DamageNotes {
-    /// By thread: the call returns on the one that it was made on.
+    /// Keyed by thread, because the VFS runs on the caller's thread.
     private static let notes = Mutex<[UInt: PageDamage]>([:])
 
     private static var thread: UInt { UInt(pthread_self()) }
 
     static func note(_ damage: PageDamage) { self.notes.withLock { $0[self.thread] = damage } }
 
-    /// What this thread has met, if a call failed with this code for it; the note is gone then.
+    /// Returns and removes this thread's note, if the result code indicates damage.
     static func take(_ code: Int32) -> PageDamage? {
         guard code == CheckedFile.damagedCode else { return nil }
         return self.notes.withLock { $0.removeValue(forKey: self.thread) }

@@ -1,5 +1,5 @@
-/// Compares all pages of a database file with their sums, beside whoever works with it: for a background scan. Pages
-/// are read past SQLite, so one that is just being written may look damaged: it is read again a moment later.
+/// Verifies all page checksums of a database file for the background scan, concurrently with writers. It bypasses
+/// SQLite, so a page that is being written may look damaged; such a page is read again a moment later.
 package struct PageInspection {
     package struct Result: Hashable, Sendable {
         package var pages: UInt64 = 0
@@ -7,15 +7,14 @@ package struct PageInspection {
         package var damaged: [PageDamage] = []
     }
 
-    /// Pages of which this many are damaged need not be counted further.
+    /// The scan stops after this many damaged pages.
     private static let findingLimit = 100
     private static let pieceBytes = 1 << 18
 
     /// - Parameters:
     ///   - path: for the findings.
-    ///   - pause: called after each piece with its size; may wait, to leave the disk to others, and ends the work by
-    ///     throwing.
-    ///   - settle: waits until a write that is under way is over.
+    ///   - pause: called with the size of each chunk; may block to throttle, or throw to cancel.
+    ///   - settle: waits for a write in progress to finish.
     /// - Throws: `SQLiteError` for a file that cannot be read.
     package static func inspect(
         _ file: StoredFile,
@@ -54,7 +53,7 @@ package struct PageInspection {
         return result
     }
 
-    /// A page of zeros was never written: SQLite has set it aside.
+    /// A page of zeros was allocated by SQLite but never written.
     static func isSound(_ page: UnsafeRawBufferPointer, _ number: UInt64) -> Bool {
         guard let start = page.baseAddress else { return false }
         return PageSum.isSound(start, count: page.count, number: number) || page.allSatisfy { $0 == 0 }
@@ -74,7 +73,7 @@ package struct PageInspection {
         return false
     }
 
-    /// As the head of the file has it; nil if it has none that can be.
+    /// The page size from the file header; nil if it is invalid.
     private static func pageBytes(of file: StoredFile, size: Int) throws -> Int? {
         guard size >= 512 else { return nil }
         var head = [UInt8](repeating: 0, count: 18)

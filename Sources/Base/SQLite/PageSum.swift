@@ -1,14 +1,13 @@
-/// The sum that guards a page of a database file: its last eight bytes, which SQLite leaves to us ("reserved space").
+/// The checksum of a database page, stored in its last eight bytes (SQLite's "reserved space").
 ///
-/// The page's number goes into it, so that a page at another's place is noticed as well. Four lanes of 64 bits, for the
-/// processor to add at the speed of memory. Each step of a lane can be undone for a known word, and so can the last
-/// mixing for a known lane: two pages that differ in one word, in the sum or before it, are always told apart;
-/// anything else passes by a chance of 2⁻⁶⁴. Made to notice accidents, not forgery.
+/// It includes the page number, so a misplaced page is detected too. Four 64-bit lanes let it run at memory speed. Each
+/// step of a lane is invertible for a known word, as is the final mix for a known lane, so a change to a single word is
+/// always detected; other changes go unnoticed with a probability of 2⁻⁶⁴. It detects accidents, not forgery.
 enum PageSum {
     /// Bytes that SQLite must leave at the end of each page.
     static let byteCount = 8
 
-    /// Whether a page of so many bytes can carry one: a power of two from 512 on.
+    /// Whether this is a valid page size: a power of two from 512 to 65,536.
     @inline(__always)
     static func isPageSize(_ count: Int) -> Bool { count >= 512 && count <= 65_536 && count & (count &- 1) == 0 }
 
@@ -53,13 +52,13 @@ enum PageSum {
         return word ^ (word &>> 31)
     }
 
-    /// The sum that a page carries.
+    /// The checksum stored in a page.
     @inline(__always)
     static func stored(in page: UnsafeRawPointer, count: Int) -> UInt64 {
         UInt64(littleEndian: page.load(fromByteOffset: count &- Self.byteCount, as: UInt64.self))
     }
 
-    /// Writes the sum into the page.
+    /// Writes the checksum into the page.
     @inline(__always)
     static func store(in page: UnsafeMutableRawPointer, count: Int, number: UInt64) {
         let sum = Self.sum(of: UnsafeRawPointer(page), count: count, number: number)

@@ -1,5 +1,5 @@
-/// The hash of a row that is given value by value, in the order of its table's columns: what `ContentTracker` counts
-/// for the row once it is stored.
+/// Computes a row's hash from its values, given in column order. It equals what `ContentTracker` adds when the row is
+/// stored.
 package struct RowContentHasher {
     private let hasRowID: Bool
     private let values: ValueHasher

@@ -1,7 +1,7 @@
 import CSQLite
 
-/// What `ContentTracker` keeps at an address of its own: SQLite's hook comes here for every changed row, so there is
-/// nothing here to be retained, and no array but for rows that move out.
+/// The state of `ContentTracker`, at a fixed address. SQLite's hook accesses it for every changed row, so it holds
+/// nothing reference-counted except the array of moved rows.
 struct RowCounter {
     struct Table {
         /// Copies, freed with the tracker.
@@ -9,7 +9,7 @@ struct RowCounter {
         let columns: UnsafeMutableBufferPointer<UnsafeMutablePointer<CChar>>
         /// Where SQLite kept the name when it was last seen.
         var address: UnsafePointer<CChar>?
-        /// Nil for a table that does not count.
+        /// Nil for an ignored table.
         let number: UInt64?
         /// -1 for rows that have no key.
         let keyColumn: Int32
@@ -55,7 +55,7 @@ struct RowCounter {
         self.content.rows = self.content.rows + self.row(change, number, index, columns, isNew: true)
     }
 
-    /// Only what the statement sets is looked at.
+    /// Hashes only the columns that the statement sets.
     @inline(__always)
     private mutating func noteUpdate(_ change: Change, _ hasher: ValueHasher) {
         var left = self.marks.pointee.running
@@ -121,7 +121,7 @@ struct RowCounter {
     @inline(__always)
     func index(of name: UnsafePointer<CChar>) -> Int? {
         for index in self.tables.indices where self.tables[index].address == name {
-            // Another table may have been given a place that became free.
+            // SQLite may have reused the address for another table's name.
             if sqlite3_stricmp(self.tables[index].name, name) == 0 { return index }
         }
         for index in self.tables.indices where sqlite3_stricmp(self.tables[index].name, name) == 0 {

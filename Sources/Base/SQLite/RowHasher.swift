@@ -1,9 +1,8 @@
 import CSQLite
 
-/// Hashes the values of a row that has a key, each by itself: the row's hash is their sum, so that a change of one
-/// column needs no look at the others. A value's hash is over the number of the table, the row's key, the position of
-/// the column, the type and the value, every part mixed into both lanes: equal values of other rows or columns have
-/// unrelated hashes. NULL adds nothing.
+/// Hashes each value of a keyed row separately. The row's hash is their sum, so updating one column does not need the
+/// others. A value's hash mixes the table number, row key, column position, type and value into both lanes, so equal
+/// values in other rows or columns have unrelated hashes. NULL adds nothing.
 struct ValueHasher {
     private let first: UInt64
     private let second: UInt64
@@ -59,7 +58,7 @@ struct ValueHasher {
 struct RowHasher {
     private var hasher: ContentHasher
     private var types: UInt64 = 0
-    /// Columns still to come that the table had from the start.
+    /// The number of remaining columns that the table has had from the start.
     private var originalColumns: Int32
     /// NULLs in added columns since the last value.
     private var pendingNulls = 0
@@ -119,8 +118,7 @@ struct RowHasher {
 }
 
 extension OpaquePointer {
-    /// The bytes of an `sqlite3_value`. A text as it is stored, in UTF-8, without the copy that a zero at its end
-    /// would take.
+    /// The bytes of an `sqlite3_value`. Text is read as stored, in UTF-8, which avoids the copy for a terminating zero.
     @inline(__always)
     fileprivate var storedBytes: UnsafeRawBufferPointer {
         let start = sqlite3_value_blob(self)
@@ -130,7 +128,7 @@ extension OpaquePointer {
 }
 
 extension Statement {
-    /// The hash of the current row, with all its columns as those of a table: what `ContentTracker` adds for it.
+    /// The hash of the current row as a row of the given table; equal to what `ContentTracker` adds for it.
     package func rowHash(_ layout: RowLayout) -> ContentHash {
         if let keyColumn = layout.keyColumn { return self.keyedHash(layout.number, self.int64(keyColumn)) }
         var hasher = RowHasher(table: layout.number, originalColumns: layout.originalColumns)

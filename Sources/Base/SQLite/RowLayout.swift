@@ -1,6 +1,6 @@
-/// How the rows of a table are hashed: what is known of the table.
+/// The properties of a table that determine how its rows are hashed.
 package struct RowLayout: Sendable {
-    /// Part of every row's hash, for ever.
+    /// Part of every row's hash, so it must never change.
     package let number: UInt64
     /// The names of the columns, in their order.
     package let columns: [String]
@@ -8,9 +8,8 @@ package struct RowLayout: Sendable {
     package let keyColumns: [Int32]
     /// How many columns the table had from the start. Those that were added later are declared `DEFAULT NULL`.
     let originalColumns: Int32
-    /// The column that is the row id, `INTEGER PRIMARY KEY`. Nil where a row is known by its values alone.
+    /// The `INTEGER PRIMARY KEY` column, which is the row ID; nil if there is none.
     let keyColumn: Int32?
-    /// Whether SQLite knows rows by a row id.
     package var hasRowID: Bool { self.keyColumn != nil }
 
     /// The layouts of a database's tables by name, for those in `numbers`.

@@ -10,7 +10,7 @@ package struct SQLiteError: Error, Sendable, Hashable, CustomStringConvertible {
     package var operation: String
     /// The operating system's error number behind it, or 0.
     package var systemErrorNumber: Int32
-    /// The page that is not what was written, if that is the reason.
+    /// The damaged page, if that is the cause.
     package var damage: PageDamage?
 
     package init(
@@ -45,7 +45,7 @@ package struct SQLiteError: Error, Sendable, Hashable, CustomStringConvertible {
         return self.primaryCode == SQLITE_IOERR && [28, 122].contains(self.systemErrorNumber)
     }
 
-    /// For content that a database keeps well and that is wrong all the same.
+    /// The code for data that SQLite stores intact but whose content is invalid.
     package static let corruptCode: Int32 = SQLITE_CORRUPT
 
     /// The file is damaged, or no database at all.

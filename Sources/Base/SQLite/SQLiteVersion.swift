@@ -6,10 +6,10 @@ package enum SQLiteVersion {
         package let description: String
     }
 
-    /// As SQLite counts: 3040001 for 3.40.1.
+    /// In SQLite's format: 3040001 for 3.40.1.
     package static var installed: Int32 { sqlite3_libversion_number() }
 
-    /// Refuses a library that lacks functions which are only called later, by a search.
+    /// Rejects an old library at the start, rather than when a search first calls a function that it lacks.
     package static func check(_ number: Int32 = SQLiteVersion.installed) throws {
         guard number < CSQLITE_OLDEST_VERSION else { return }
         throw TooOld(

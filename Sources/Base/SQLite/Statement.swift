@@ -5,7 +5,7 @@ import CSQLite
 package final class Statement {
     private let connection: Connection
     private let handle: OpaquePointer
-    /// The columns it sets, as `ColumnMarks` has them.
+    /// The columns that it sets, as a `ColumnMarks` mask.
     private let columns: UInt64
 
     init(_ connection: Connection, sql: String) throws {
@@ -99,12 +99,12 @@ package final class Statement {
         try self.bind(index, bytes)
     }
 
-    /// Forgets all values bound so far: every parameter is NULL.
+    /// Resets every parameter to NULL.
     package func clearBindings() { sqlite3_clear_bindings(self.handle) }
 
     // MARK: Running
 
-    /// Goes to the next row. False when there is none, and the statement is ready to be run again after `reset`.
+    /// Advances to the next row. Returns false at the end; the statement can then run again after `reset`.
     @inline(__always)
     package func step() throws -> Bool {
         self.connection.marks.pointee.running = self.columns
@@ -166,7 +166,7 @@ package final class Statement {
     @inline(__always)
     func type(_ column: Int32) -> Int32 { sqlite3_column_type(self.handle, column) }
 
-    /// What kinds of values SQLite has.
+    /// SQLite's storage classes.
     package enum ValueKind: Sendable {
         case null, integer, real, text, bytes
     }
@@ -197,7 +197,7 @@ package final class Statement {
     /// A copy of the bytes of a column. Empty for NULL.
     package func blob(_ column: Int32) -> [UInt8] { self.withBlob(column) { [UInt8]($0) } }
 
-    /// Lends the bytes of a column, which are gone after the call.
+    /// Passes a column's bytes to `body`. They are valid only during the call.
     @inline(__always)
     package func withBlob<Result>(
         _ column: Int32,

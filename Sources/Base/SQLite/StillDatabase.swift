@@ -1,10 +1,10 @@
-/// A database with a write-ahead log whose file stays as it is for a while, so that it can be read past SQLite: all
-/// that was committed is in it, and no checkpoint touches it before this is released. Writers go on; their log grows.
+/// Freezes the main file of a WAL database so that it can be read directly: it holds everything committed so far, and
+/// no checkpoint changes it until `release`. Writers continue, and the WAL grows.
 ///
-/// A checkpoint leaves the file alone while a transaction reads from nothing but the file, which is what a transaction
-/// does that begins when the whole log is in the file ("WAL-mode File Format", section 2.3, `WAL_READ_LOCK(0)`). So
-/// that nothing is committed between the two, a second connection holds the lock of writers for that moment.
-/// The checkpoint before that runs beside writers, and relies on `CheckpointGuard`.
+/// A checkpoint leaves the file alone while a transaction reads only from that file, as one does that begins when the
+/// WAL is fully checkpointed ("WAL-mode File Format", section 2.3, `WAL_READ_LOCK(0)`). A second connection briefly
+/// holds the write lock, so that nothing is committed between the checkpoint and that transaction. The preceding
+/// checkpoint runs concurrently with writers and relies on `CheckpointGuard`.
 package final class StillDatabase {
     private static let fewPages = 1_000
 
@@ -12,10 +12,10 @@ package final class StillDatabase {
     package let connection: Database
 
     /// - Parameters:
-    ///   - attempts: how often the log is copied while older transactions of others need the file as it is.
-    ///   - wait: called between two of them.
-    /// - Returns: nil if they need it all the time.
-    /// - Throws: `SQLiteError`, also when others write for longer than the connection's time limit.
+    ///   - attempts: how often to checkpoint while older read transactions prevent it from completing.
+    ///   - wait: called between attempts.
+    /// - Returns: nil if no attempt succeeded.
+    /// - Throws: `SQLiteError`, also if the write lock is not available within the busy timeout.
     package init?(path: String, attempts: Int = 20, wait: () throws -> Void) throws {
         let options = DatabaseOptions(
             access: .readWrite,
@@ -26,7 +26,7 @@ package final class StillDatabase {
         connection = try Database(path: path, options: options)
         let writer = try Database(path: path, options: options)
         for attempt in 1...attempts {
-            // Others must not wait for more than a moment: the rest is little, or there is another attempt.
+            // Writers may be blocked only briefly, so take the lock only when few pages are left.
             let done = try connection.checkpoint(.passive)
             guard !done.isBusy, done.walPages - done.checkpointedPages <= Self.fewPages else {
                 if attempt < attempts { try wait() }
@@ -51,9 +51,9 @@ package final class StillDatabase {
     /// The size of the file's pages.
     package func pageBytes() throws -> Int { Int(try connection.int64("PRAGMA page_size") ?? 4_096) }
 
-    /// Whether all pages of a piece of the file match their sums.
+    /// Whether all pages of a chunk of the file match their checksums.
     ///
-    /// - Parameter offset: where the piece begins; it holds whole pages.
+    /// - Parameter offset: where the chunk begins; it holds whole pages.
     package static func isSound(_ piece: UnsafeRawBufferPointer, at offset: UInt64, pageBytes: Int) -> Bool {
         guard piece.count.isMultiple(of: pageBytes) else { return false }
         let first = offset / UInt64(pageBytes) + 1

@@ -1,14 +1,14 @@
 import CSQLite
 
-/// Access to a file through one of SQLite's file system interfaces, so that what inspects or rewrites a file sees the
-/// same disk as the database does, a simulated one too. Takes no locks.
+/// Accesses a file through an SQLite VFS, so that code that inspects or rewrites it sees the same disk as the database,
+/// even a simulated one. Takes no locks.
 package final class StoredFile {
     private let file: UnsafeMutablePointer<sqlite3_file>
     private let memory: UnsafeMutableRawPointer
-    /// The file keeps this address; the name ends with the several zeros that SQLite's own callers add.
+    /// The file retains this pointer. The name ends with several zero bytes, as SQLite expects.
     private let name: UnsafeMutablePointer<CChar>
 
-    /// Opens a write-ahead file, or answers nil if there is none.
+    /// Opens a write-ahead file; nil if there is none.
     package convenience init?(writeAheadFile path: String, vfs: String?, mayWrite: Bool = false) throws {
         try self.init(
             path,
@@ -17,9 +17,9 @@ package final class StoredFile {
         )
     }
 
-    /// Opens a database file, or answers nil if there is none. Past the sums of its pages.
+    /// Opens a database file without verifying page checksums; nil if there is none.
     package convenience init?(database path: String, vfs: String?) throws {
-        // As a database, else the interface would not know that connections of this process hold locks on it.
+        // Open it as a database, or the VFS would not know that connections of this process hold locks on it.
         try self.init(path, flags: SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_READONLY, vfs: vfs)
     }
 
@@ -72,7 +72,7 @@ package final class StoredFile {
         try self.check(read?(self.file, buffer.baseAddress, Int32(buffer.count), offset), "reading")
     }
 
-    /// SQLite's own interface takes no more than 128 KiB less one byte at a time.
+    /// SQLite's default VFS accepts less than 128 KiB per call.
     private static let pieceBytes = 64 << 10
 
     /// Writes all bytes from `offset` on; durable only after `synchronize()`.

@@ -1,5 +1,4 @@
-/// A table whose rows are not SQLite's: it asks for them when a statement reads the table (sqlite.org/vtab.html).
-/// Read-only; used by the thread of its connection.
+/// A read-only table whose rows are supplied on demand (sqlite.org/vtab.html). Used on its connection's thread.
 package protocol VirtualTable: AnyObject {
     /// The columns with their types, as in `CREATE TABLE`.
     var columnList: String { get }
@@ -9,11 +8,11 @@ package protocol VirtualTable: AnyObject {
     func makeCursor() -> any TableCursor
 }
 
-/// What a statement wants of a virtual table.
+/// The constraints and ordering that a statement applies to a virtual table.
 package struct TableQuestion {
     package enum Comparison: Sendable {
         case equal, less, lessOrEqual, greater, greaterOrEqual
-        /// None that is of use.
+        /// Any comparison that cannot be used.
         case other
     }
 
@@ -30,15 +29,15 @@ package struct TableQuestion {
     package var order: [(column: Int, isDescending: Bool)]
 }
 
-/// How a virtual table is going to be read.
+/// The query plan for a virtual table.
 package struct TableAnswer {
-    /// Given back to the cursor.
+    /// Passed to the cursor.
     package var number: Int32
-    /// The places of the conditions whose values the cursor wants, in this order. SQLite checks all of them itself.
+    /// The indexes of the conditions whose values the cursor receives, in this order. SQLite still checks all of them.
     package var wanted: [Int]
     /// Rows come in the order that was asked for.
     package var isOrdered: Bool
-    /// Estimates, by which SQLite chooses between ways to read several tables.
+    /// Estimates that SQLite uses to choose a join order.
     package var cost: Double
     package var rowCount: Int64
 
@@ -51,14 +50,14 @@ package struct TableAnswer {
     }
 }
 
-/// One reading of a virtual table, which may be begun again and again.
+/// A scan of a virtual table. It may be restarted many times.
 package protocol TableCursor: AnyObject {
-    /// Goes to the first row.
-    /// - Parameter number: the answer's.
+    /// Moves to the first row.
+    /// - Parameter number: `TableAnswer.number`.
     func begin(_ number: Int32, _ values: ConditionValues) throws
     func advance() throws
     var isAtEnd: Bool { get }
-    /// Differs for all rows of the table.
+    /// Unique within the table.
     var rowID: Int64 { get }
     func give(_ column: Int, to result: ColumnResult) throws
 }

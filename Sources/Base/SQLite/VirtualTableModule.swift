@@ -22,7 +22,7 @@ package struct ConditionValues {
     private func type(_ place: Int) -> Int32 { sqlite3_value_type(values?[place]) }
 }
 
-/// Takes the value of one column; null if it gets none.
+/// Receives the value of one column, which is NULL unless set.
 package struct ColumnResult {
     private let context: OpaquePointer?
 
@@ -41,7 +41,7 @@ package struct ColumnResult {
     }
 }
 
-/// Makes the tables of one name. Lives as long as the connection, which it therefore does not keep open.
+/// Creates the tables of one name. The connection owns it, so it holds the connection unowned.
 private final class TableFactory {
     unowned let connection: Connection
     let make: () -> any VirtualTable
@@ -71,7 +71,7 @@ private final class OpenCursor {
         self.cursor = table.table.makeCursor()
     }
 
-    /// SQLite knows errors by their numbers alone; whoever runs the statement gets the whole one.
+    /// SQLite passes on only a result code, so the full error is stored for the statement to rethrow.
     func attempt(_ body: (any TableCursor) throws -> Void) -> Int32 {
         do {
             try body(cursor)
@@ -84,7 +84,7 @@ private final class OpenCursor {
 }
 
 extension Database {
-    /// Lays a virtual table over any other of its name, for this connection alone.
+    /// Adds a virtual table that shadows any table of its name, for this connection only.
     /// - Parameter make: must not keep this database alive.
     package func addVirtualTable(_ name: String, _ make: @escaping () -> any VirtualTable) throws {
         let factory = Unmanaged.passRetained(TableFactory(connection, make)).toOpaque()
@@ -97,12 +97,12 @@ extension Database {
     }
 }
 
-// MARK: What SQLite calls
+// MARK: SQLite callbacks
 
 private typealias TableHandle = UnsafeMutablePointer<sqlite3_vtab>
 private typealias CursorHandle = UnsafeMutablePointer<sqlite3_vtab_cursor>
 
-/// What SQLite was given for a table; it gives it back as it was.
+/// Casts SQLite's table pointer back to our struct.
 private func own(_ handle: TableHandle?) -> UnsafeMutablePointer<csqlite_object_table> {
     guard let handle else { preconditionFailure("Expected a table of ours, but got none") }
     return UnsafeMutableRawPointer(handle).assumingMemoryBound(to: csqlite_object_table.self)

@@ -1,5 +1,5 @@
-/// The chain of checksums through a write-ahead file (SQLite's "WAL-mode file format"): each frame's sum goes on from
-/// the one before, so that a frame is known to be in its place.
+/// The checksum chain of a write-ahead file (SQLite's "WAL-mode file format"). Each frame's checksum continues from the
+/// previous one, so it also verifies the frame's position.
 struct WriteAheadChain {
     let pageBytes: Int
     private let salts: [UInt8]
@@ -8,7 +8,7 @@ struct WriteAheadChain {
 
     var frameBytes: Int { self.pageBytes + WriteAheadInspection.frameHeaderBytes }
 
-    /// Begins with the file's header; nil if that is not sound.
+    /// Starts from the file's header; nil if that is invalid.
     init?(_ header: [UInt8]) {
         guard header.count >= WriteAheadInspection.headerBytes else { return nil }
         let magic = WriteAheadInspection.number(header, 0)
@@ -22,10 +22,10 @@ struct WriteAheadChain {
         else { return nil }
     }
 
-    /// Whether the frame was written since the file was begun anew the last time.
+    /// Whether the frame was written since the WAL was last reset.
     func hasSalts(_ frame: [UInt8]) -> Bool { frame[8..<16].elementsEqual(self.salts) }
 
-    /// The chain behind a frame whose own sum is taken for right.
+    /// The chain after a frame, trusting its stored checksum.
     func following(_ frame: [UInt8]) -> WriteAheadChain {
         var chain = self
         chain.sums.first = WriteAheadInspection.number(frame, 16)
@@ -33,7 +33,7 @@ struct WriteAheadChain {
         return chain
     }
 
-    /// Adds a whole frame to the chain and says whether it is the next one. After one that is not, the chain has ended.
+    /// Adds a frame and returns whether it is the valid next one. After an invalid frame the chain has ended.
     mutating func accepts(_ frame: [UInt8]) -> Bool {
         frame.withUnsafeBytes {
             self.add(UnsafeRawBufferPointer(rebasing: $0[..<8]))

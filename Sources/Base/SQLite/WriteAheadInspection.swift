@@ -1,17 +1,17 @@
-/// A search for damage in a write-ahead file (SQLite's "WAL-mode file format") before SQLite reads it. SQLite itself
-/// ends at the first frame that is wrong and takes all behind it for a commit that a crash cut short. That is right
-/// for the last transaction only: with `synchronous=FULL` a transaction is written after the one before it was
-/// synced, so where a later one follows, the wrong frame was durable once and has been damaged since.
+/// Checks a write-ahead file (SQLite's "WAL-mode file format") for damage before SQLite reads it. SQLite stops at the
+/// first invalid frame and treats the rest as a torn commit. That is correct only for the last transaction: with
+/// `synchronous=FULL` each transaction is written after the previous one was synced, so if a later one follows, the
+/// invalid frame was once durable and has been damaged.
 ///
-/// What it cannot see: damage in the very last transactions, which looks like a crash. It is of no use for databases
-/// with `synchronous=NORMAL`, where any number of unsynced transactions may be lost or torn.
+/// It cannot detect damage in the very last transactions, which looks like a crash. It does not apply with
+/// `synchronous=NORMAL`, where any number of unsynced transactions may be lost or torn.
 package enum WriteAheadInspection {
     package enum Finding: Sendable, Hashable {
-        /// Nothing contradicts what SQLite will find.
+        /// No damage was found.
         case sound
         /// A page that was durable is damaged; frames count from zero.
         case damagedFrame(Int)
-        /// The file's own header is damaged, while pages written under it are there.
+        /// The file's header is damaged, but frames written with it exist.
         case damagedHeader
     }
 
@@ -24,7 +24,7 @@ package enum WriteAheadInspection {
         guard size >= Self.headerBytes + Self.frameHeaderBytes else { return .sound }
         let header = try Self.read(file, count: Self.headerBytes, at: 0)
         guard let chain = WriteAheadChain(header) else {
-            // A header that a crash tore has new salts; the old one's salts are those of the frames behind it.
+            // A header torn by a crash has new salts; a damaged old one has the same salts as the frames after it.
             let frame = try Self.read(file, count: Self.frameHeaderBytes, at: Self.headerBytes)
             let first = Self.number(frame, 8) == Self.number(header, 16)
             let second = Self.number(frame, 12) == Self.number(header, 20)
@@ -40,8 +40,8 @@ package enum WriteAheadInspection {
         let count = (size - Self.headerBytes) / frameBytes
         var frame = [UInt8](repeating: 0, count: frameBytes)
         var firstWrong: Int?
-        // What would go on behind the last frame, if that ended a transaction. Frames that an earlier attempt has left
-        // behind one that was cut short do not: they are no sign that anything was committed after it.
+        // The chains that a next transaction would continue, if the last frame was a commit. Stale frames from an
+        // earlier attempt do not continue them, so they are not taken as evidence of a later commit.
         var continuations: [WriteAheadChain] = []
         for number in 0..<count {
             let offset = Int64(Self.headerBytes) + Int64(number) * Int64(frameBytes)
@@ -54,7 +54,7 @@ package enum WriteAheadInspection {
             guard let wrong = firstWrong else {
                 if chain.accepts(frame) { continue }
                 firstWrong = number
-                // Either its page or its sum may be what is damaged.
+                // Either the page or its checksum may be damaged.
                 continuations = endsTransaction ? [chain, chain.following(frame)] : []
                 continue
             }

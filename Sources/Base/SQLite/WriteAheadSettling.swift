@@ -1,28 +1,27 @@
 import CSQLite
 
-/// How much of what an earlier process wrote is made durable anew before it counts.
+/// How the previous process's writes are made durable before they are trusted.
 ///
-/// What a new process reads comes from the system's page cache. The process before it may have ended within a sync, so
-/// that nothing of it is on the device; or a sync failed, and the system gave up on the pages: they read as written,
-/// are marked clean, and no later sync writes them ("fsyncgate", 2018). Only bytes that are written again are written
-/// at all.
+/// A new process reads from the page cache. Its predecessor may have died during a sync, so the data may not be on the
+/// device. Or a sync failed and the kernel gave up on the pages: they still read as written but are marked clean, and
+/// no later sync writes them ("fsyncgate", 2018). Only rewriting them gets them to the device.
 package enum WriteAheadSettling: Sendable, Hashable {
-    /// Committed transactions are written over themselves and synced.
+    /// Committed transactions are rewritten in place and synced.
     case rewrites
-    /// They are only synced: pages that the system gave up on stay lost. For tests of tests.
+    /// They are only synced, so pages that the kernel gave up on stay lost. Used to validate the tests.
     case syncs
-    /// What is found counts as it is. For tests of tests.
+    /// They are trusted as they are. Used to validate the tests.
     case nothing
 
     /// How many frames of the database's write-ahead file belong to committed transactions, as SQLite's recovery will
-    /// find them. To be asked before the database is opened; 0 if there is no such file.
+    /// find them. Call it before the database is opened; 0 if there is no such file.
     package static func committedFrames(ofDatabase path: String, vfs: String?) throws -> Int {
         guard let file = try StoredFile(writeAheadFile: path + "-wal", vfs: vfs) else { return 0 }
         return try Self.forEachTransaction(in: file) { _, _ in }
     }
 
-    /// Calls `body` with the place and the bytes of each committed transaction in order; the first one's begin with the
-    /// file's header. Bounded memory: one transaction.
+    /// Calls `body` with the offset and bytes of each committed transaction in order; the first includes the file
+    /// header. Holds one transaction in memory at a time.
     ///
     /// - Returns: the number of frames in them.
     fileprivate static func forEachTransaction(
@@ -54,20 +53,19 @@ package enum WriteAheadSettling: Sendable, Hashable {
 }
 
 extension Database {
-    /// Makes durable what was found in the write-ahead file, so that it may count: writes its committed transactions
-    /// over themselves and syncs the file. Then all that the database shows is on the device, for its own file never
-    /// holds anything newer: a checkpoint that was not synced leaves the write-ahead file as it is, and is done anew.
+    /// Makes the write-ahead file's committed transactions durable by rewriting them in place and syncing. Everything
+    /// that the database shows is then on the device, because the main file never holds anything newer: an unsynced
+    /// checkpoint leaves the write-ahead file unchanged and is repeated.
     ///
-    /// Writing the same bytes to the same place is safe at any moment: a power cut leaves the old ones or the new ones.
+    /// Rewriting the same bytes is always safe, even during a power cut.
     ///
-    /// - Parameter found: what `WriteAheadSettling.committedFrames` said before the database was opened. Between the
-    ///   two SQLite has read the file for itself; as pages that were given up can be read until the system drops them,
-    ///   and never again, the same number before and after means that SQLite saw the same.
-    /// - Throws: `SQLiteError` of the input/output kind if the device failed or the numbers differ; the process must
-    ///   end.
+    /// - Parameter found: the result of `WriteAheadSettling.committedFrames` before the database was opened. SQLite has
+    ///   read the file since. Pages that the kernel gave up on are readable until they are evicted and never
+    ///   afterwards, so the same count before and after means that SQLite saw the same frames.
+    /// - Throws: an I/O `SQLiteError` if the device failed or the counts differ; the process must exit.
     package func settle(_ settling: WriteAheadSettling, found: Int) throws {
         guard settling != .nothing else { return }
-        // The writer's lock keeps every other connection from adding to the file.
+        // The write lock keeps other connections from appending to the file.
         try self.begin(.immediate)
         do {
             try self.rewrite(settling, found: found)
@@ -91,9 +89,9 @@ extension Database {
         try file.synchronize()
     }
 
-    /// Takes away what a transaction that was cut short has left behind the last committed one. SQLite goes on there
-    /// under the same salts. If its first transaction is cut short, too, the rest of the earlier one behind it would
-    /// look as if something had been committed after it, and its torn frame like damage.
+    /// Erases the remains of a torn transaction after the last committed one. SQLite continues there with the same
+    /// salts. If its next transaction were torn too, the old remains after it would look like a later commit, and its
+    /// torn frame like damage.
     private func clearTail(of file: StoredFile, after frames: Int) throws {
         let size = Int(try file.byteCount())
         guard size > WriteAheadInspection.headerBytes,

@@ -1,5 +1,4 @@
-/// The running pair of sums of a write-ahead file ("WAL-mode file format"): over its head, then over each frame, every
-/// one going on from the one before.
+/// The running checksum pair of a write-ahead file ("WAL-mode file format"), chained over the header and each frame.
 struct WriteAheadSums {
     var first: UInt32 = 0
     var second: UInt32 = 0
@@ -21,7 +20,7 @@ struct WriteAheadSums {
         self.second = second
     }
 
-    /// A number as the file holds it, big-endian.
+    /// Reads a big-endian number from the file's bytes.
     @inline(__always)
     static func stored(_ bytes: UnsafeMutableRawPointer, at position: Int) -> UInt32 {
         UInt32(bigEndian: bytes.loadUnaligned(fromByteOffset: position, as: UInt32.self))

@@ -1,18 +1,18 @@
 /// Why a file or a folder could not be used.
 package struct StorageError: Error, Sendable, Hashable, CustomStringConvertible {
     package enum Kind: Sendable, Hashable {
-        /// No space is left, or the user may not have more.
+        /// No space is left, or a quota is exceeded.
         case full
-        /// Somebody else has it.
+        /// The lock is held elsewhere.
         case held
         /// Anything else: what reached the disk is unknown.
         case failed
     }
 
     package var kind: Kind
-    /// What was asked for, like "write 'log/segment-1.log'".
+    /// The operation that failed, like "write 'log/segment-1.log'".
     package var operation: String
-    /// What the system said.
+    /// The system's error message.
     package var reason: String
 
     package init(_ kind: Kind, _ operation: String, _ reason: String) {

@@ -1,5 +1,4 @@
-/// One folder of files that a store writes itself. What is behind it may be a real disk or a simulated one. Every call
-/// may come from any thread.
+/// A folder of files that a store manages itself, on a real or a simulated disk. Thread-safe.
 package protocol StorageFolder: AnyObject, Sendable {
     /// Where the folder is, for messages.
     var path: String { get }
@@ -10,20 +9,20 @@ package protocol StorageFolder: AnyObject, Sendable {
     /// Opens a file for reading and writing; nil if there is none of that name.
     func open(_ name: String) throws(StorageError) -> (any StorageFile)?
 
-    /// Makes an empty file; one of that name is emptied.
+    /// Creates an empty file, truncating an existing one.
     func create(_ name: String) throws(StorageError) -> any StorageFile
 
-    /// Gives a file another name, and takes the place of what has that name. A file that is open has to be opened anew.
+    /// Renames a file, replacing any file with the new name. An open file must be reopened.
     func rename(_ name: String, to newName: String) throws(StorageError)
 
-    /// Takes a file out of the folder. Whoever has a real one open can still read it.
+    /// Removes a file. On a real disk, open handles can still read it.
     func remove(_ name: String) throws(StorageError)
 
-    /// Makes durable which files there are, and how they are called.
+    /// Syncs the folder, which makes created, renamed and removed files durable.
     func synchronize() throws(StorageError)
 
-    /// Keeps everybody else from the name, in this process and in others, for as long as the answer lives. Throws
-    /// `.held` if somebody has it.
+    /// Takes an exclusive lock on the name, within and across processes, for the lifetime of the returned object.
+    /// Throws `.held` if it is already locked.
     func hold(_ name: String) throws(StorageError) -> any Sendable & AnyObject
 }
 
@@ -31,22 +30,23 @@ package protocol StorageFolder: AnyObject, Sendable {
 package protocol StorageFile: AnyObject, Sendable {
     func byteCount() throws(StorageError) -> Int
 
-    /// Fills the buffer from `offset` on. Answers how many bytes there were: fewer only at the end of the file.
+    /// Fills the buffer from `offset` on. Returns the number of bytes read, which is smaller only at the end of the
+    /// file.
     func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int) throws(StorageError) -> Int
 
     /// Writes all bytes from `offset` on; durable only after `synchronize()`.
     func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(StorageError)
 
-    /// Makes the file at least so long, with zeros, and sees that the disk has room for all of it. Throws `.full`.
+    /// Extends the file with zeros to at least this size, and allocates its disk space. Throws `.full`.
     func reserve(_ byteCount: Int) throws(StorageError)
 
     func truncate(to byteCount: Int) throws(StorageError)
 
-    /// Makes the bytes durable, and the size. After an error nothing is known, and trying again proves nothing.
+    /// Makes the contents and the size durable. After an error their state is unknown, and a retry proves nothing.
     func synchronize() throws(StorageError)
 
-    /// Whether the file is still found under its name: a folder that was removed, moved or unmounted leaves an open
-    /// file that takes everything and keeps nothing.
+    /// Whether the file is still at its path. If its folder was removed, moved or unmounted, writes to the open file
+    /// succeed but are lost.
     func isInPlace() -> Bool
 }
 

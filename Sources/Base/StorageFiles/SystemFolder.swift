@@ -1,6 +1,6 @@
 import Glibc
 
-/// A folder of the operating system's.
+/// A folder in the real file system.
 package final class SystemFolder: StorageFolder {
     package let path: String
 
@@ -69,7 +69,7 @@ package final class SystemFolder: StorageFolder {
     }
 }
 
-/// A file of the operating system's, closed when nobody has it any more.
+/// A file in the real file system, closed on deallocation.
 final class SystemFile: StorageFile {
     private let path: String
     private let descriptor: Int32
@@ -124,7 +124,7 @@ final class SystemFile: StorageFile {
     }
 
     func synchronize() throws(StorageError) {
-        // Writes what is needed to read the data again, the size included.
+        // `fdatasync` also syncs the metadata needed to read the data, such as the size.
         guard fdatasync(self.descriptor) == 0 else { throw .system("sync '\(self.path)'", isSync: true) }
     }
 
@@ -132,8 +132,8 @@ final class SystemFile: StorageFile {
 }
 
 extension StorageError {
-    /// What the system says of the last call. A sync that found the disk full has failed like any other: what it should
-    /// have written is lost.
+    /// The error for a failed system call. A sync that fails on a full disk counts as `.failed`, because its data is
+    /// lost.
     fileprivate static func system(_ operation: String, _ code: Int32 = errno, isSync: Bool = false) -> StorageError {
         let isFull = !isSync && [ENOSPC, EDQUOT].contains(code)
         return StorageError(isFull ? .full : .failed, operation, String(cString: strerror(code)))

@@ -1,4 +1,4 @@
-/// Brings JSON and YAML files into UTF-8, which is all that their parsers read. XML declares its own encoding.
+/// Converts JSON and YAML files to UTF-8, the only encoding that their parsers read. XML declares its own encoding.
 package enum TextFile {
     package struct Failure: Error, CustomStringConvertible {
         package let description: String

@@ -1,9 +1,9 @@
 import Glibc
 
-/// A lock with a condition variable whose time-outs go by the monotonic clock. Foundation's goes by the wall clock:
-/// when that is set back an hour, whoever waits for a moment sleeps for an hour.
+/// A lock with a condition variable whose timeouts use the monotonic clock. Foundation's uses the wall clock, so
+/// setting the clock back an hour would extend every wait by an hour.
 package final class MonotonicCondition: @unchecked Sendable {
-    /// A moment by the monotonic clock.
+    /// A point in time on the monotonic clock.
     package struct Deadline {
         fileprivate let seconds: Int
         fileprivate let nanoseconds: Int
@@ -33,7 +33,7 @@ package final class MonotonicCondition: @unchecked Sendable {
     package func signal() { pthread_cond_signal(condition) }
     package func broadcast() { pthread_cond_broadcast(condition) }
 
-    /// The time for `wait` that is so many seconds from now: none at least, and some thirty years at most.
+    /// The deadline `seconds` from now, clamped to between zero and about thirty years.
     package static func deadline(after seconds: Double) -> Deadline {
         var now = timespec()
         clock_gettime(CLOCK_MONOTONIC, &now)
@@ -41,7 +41,7 @@ package final class MonotonicCondition: @unchecked Sendable {
         return Deadline(seconds: now.tv_sec + nanoseconds / 1_000_000_000, nanoseconds: nanoseconds % 1_000_000_000)
     }
 
-    /// Gives up the lock until it is signaled, or wakes for no reason.
+    /// Releases the lock until the condition is signaled. May wake spuriously.
     ///
     /// - Returns: false when the deadline has passed.
     package func wait(until deadline: Deadline) -> Bool {

@@ -1,17 +1,16 @@
-/// A counting semaphore whose time-outs go by the monotonic clock; on Linux those of Dispatch's go by the wall clock.
-/// Who has waited longest is served first.
+/// A fair (FIFO) counting semaphore whose timeouts use the monotonic clock; on Linux, Dispatch's use the wall clock.
 ///
-/// `@unchecked Sendable`: the condition's lock guards all that changes.
+/// `@unchecked Sendable`: the condition's lock guards all mutable state.
 package final class MonotonicSemaphore: @unchecked Sendable {
     private let condition = MonotonicCondition()
     private var value: Int
-    /// The tickets of those who wait, the oldest first.
+    /// The tickets of the waiting threads, oldest first.
     private var line: [UInt64] = []
     private var lastTicket: UInt64 = 0
 
     package init(value: Int) { self.value = value }
 
-    /// Gives a permit.
+    /// Releases a permit.
     package func signal() {
         condition.lock()
         defer { condition.unlock() }
@@ -19,9 +18,9 @@ package final class MonotonicSemaphore: @unchecked Sendable {
         condition.broadcast()
     }
 
-    /// Takes a permit.
+    /// Acquires a permit.
     ///
-    /// - Returns: false if there was none in time.
+    /// - Returns: false on a timeout.
     package func wait(seconds: Double) -> Bool {
         let end = MonotonicCondition.deadline(after: seconds)
         condition.lock()

@@ -1,8 +1,8 @@
 package import Glibc
 
-/// What tools and tests do with files and folders.
+/// File system helpers for tools and tests.
 package enum Files {
-    /// The bytes of a file, at most `limit` and what the last read gave.
+    /// The bytes of a file. Reading stops after the chunk that reaches `limit`.
     package static func read(_ path: String, limit: Int = .max) throws -> [UInt8] {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw SystemFailure.system("read '\(path)'") }
@@ -51,7 +51,7 @@ package enum Files {
         }
     }
 
-    /// Opens a file to write behind its end.
+    /// Opens a file for appending.
     package static func openToAppend(_ path: String) throws -> Int32 {
         let descriptor = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
         guard descriptor >= 0 else { throw SystemFailure.system("open '\(path)'") }
@@ -66,7 +66,7 @@ package enum Files {
         return stat(path, &status) == 0 ? Int(status.st_size) : nil
     }
 
-    /// The path from the root, without links.
+    /// The absolute path, with symbolic links resolved.
     package static func absolute(_ path: String) throws -> String {
         guard let resolved = realpath(path, nil) else { throw SystemFailure.system("find '\(path)'") }
         defer { free(resolved) }
@@ -75,7 +75,7 @@ package enum Files {
 }
 
 extension Files {
-    /// Makes a folder and those it lies in.
+    /// Creates a folder and its missing parents.
     package static func makeFolder(_ path: String) throws {
         var made = path.hasPrefix("/") ? "/" : ""
         for part in path.split(separator: "/") {
@@ -105,7 +105,7 @@ extension Files {
         return names.sorted()
     }
 
-    /// Visits everything in a folder, a folder behind its content, down to 32 folders. Links are not followed.
+    /// Visits a folder's contents in post-order, down to a depth of 32. Links are not followed.
     package static func walk(_ folder: String, depth: Int = 0, _ visit: (String, stat) -> Void) {
         guard depth < 32 else { return }
         for name in Self.names(in: folder) {
@@ -117,7 +117,7 @@ extension Files {
         }
     }
 
-    /// What the files of a folder take on the disk, in bytes. A file that goes away meanwhile counts nothing.
+    /// The disk usage of a folder's files, in bytes. Files that disappear meanwhile are skipped.
     package static func allocatedBytes(in folder: String) -> Int {
         var total = 0
         Self.walk(folder) { _, status in
@@ -134,7 +134,7 @@ extension Files {
         rmdir(folder)
     }
 
-    /// Bytes that the file system of a folder still has for anybody; nil when it cannot be asked.
+    /// The space available to unprivileged users in a folder's file system; nil on an error.
     package static func freeBytes(_ folder: String) -> UInt64? {
         var status = statvfs()
         guard statvfs(folder, &status) == 0 else { return nil }

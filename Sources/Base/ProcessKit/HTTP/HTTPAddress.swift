@@ -5,7 +5,7 @@ package struct HTTPAddress: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { "http://\(self.host):\(self.port)" }
 
-    /// Reads `http://HOST:PORT`; anything behind the port is dropped.
+    /// Parses `http://HOST:PORT`, ignoring anything after the port.
     package init?(url: String) {
         guard let range = url.firstRange(of: "http://") else { return nil }
         let authority = url[range.upperBound...].prefix { !$0.isWhitespace && $0 != "/" }

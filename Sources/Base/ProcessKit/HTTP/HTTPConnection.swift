@@ -1,6 +1,6 @@
 import Glibc
 
-/// One client connection that stays open, used by one thread at a time. It blocks.
+/// A blocking, persistent HTTP connection. Not thread-safe.
 package final class HTTPConnection {
     private static let headLimit = 64 << 10
     private static let bodyLimit = 256 << 20
@@ -19,7 +19,7 @@ package final class HTTPConnection {
 
     deinit { self.disconnect() }
 
-    /// Sends one request on a connection of its own and waits for the answer.
+    /// Sends one request on a new connection and waits for the response.
     package static func send(
         _ request: HTTPRequest,
         to address: HTTPAddress,
@@ -28,7 +28,7 @@ package final class HTTPConnection {
         try HTTPConnection(address, timeoutSeconds: timeoutSeconds).send(request)
     }
 
-    /// Sends one request and waits for its answer.
+    /// Sends one request and waits for its response.
     package func send(_ request: HTTPRequest) throws(HTTPFailure) -> HTTPReply {
         if self.descriptor >= 0, self.isClosedByPeer { self.disconnect() }
         if self.descriptor < 0 { try self.connect() }
@@ -50,7 +50,7 @@ package final class HTTPConnection {
         self.position = 0
     }
 
-    /// A connection on which something is readable before the request was sent is over.
+    /// An idle connection that is readable has been closed by the server.
     private var isClosedByPeer: Bool {
         var request = pollfd(fd: self.descriptor, events: Int16(POLLIN), revents: 0)
         return poll(&request, 1, 0) != 0

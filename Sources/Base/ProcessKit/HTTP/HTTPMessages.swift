@@ -1,10 +1,10 @@
 package import JSON
 
-/// Why a request has no answer.
+/// Why a request got no response.
 package enum HTTPFailure: Error, Hashable, CustomStringConvertible {
-    /// Nobody listens: surely nothing was done.
+    /// The connection failed, so the request definitely had no effect.
     case notConnected(String)
-    /// The request, or a part of it, was sent, but no whole answer came back.
+    /// Some or all of the request was sent, but no complete response arrived.
     case noAnswer(String)
 
     package var description: String {
@@ -15,14 +15,13 @@ package enum HTTPFailure: Error, Hashable, CustomStringConvertible {
     }
 }
 
-/// A request to a server.
 package struct HTTPRequest: Sendable {
     package var method: String
     package var path: String
     package var body: [UInt8]
     package var contentType: String
     package var idempotencyKey: String?
-    /// Further header fields, each as a line without its end.
+    /// Additional header lines, without line endings.
     package var fields: [String] = []
 
     package init(
@@ -103,7 +102,7 @@ package struct HTTPRequest: Sendable {
     }
 }
 
-/// A server's answer.
+/// An HTTP response.
 package struct HTTPReply: Sendable, CustomStringConvertible {
     package var status: Int
     /// Their names in lower case.
@@ -120,7 +119,7 @@ package struct HTTPReply: Sendable, CustomStringConvertible {
     package var text: String { String(decoding: self.body, as: UTF8.self) }
     package var description: String { "\(self.status) \(String(decoding: self.body.prefix(2_000), as: UTF8.self))" }
 
-    /// The body as JSON; null when it is none.
+    /// The body as JSON; null if it is not valid JSON.
     package var json: JSONValue { (try? JSONParser.parse(self.body)) ?? .null }
 
     package func header(_ name: String) -> String? { self.headers.first { $0.name == name.lowercased() }?.value }
@@ -130,10 +129,10 @@ extension JSONValue {
     /// The member of an object, null when there is none.
     package subscript(name: String) -> JSONValue { self.objectValue?[name] ?? .null }
 
-    /// A member's text; empty when it is none.
+    /// A member's string value; empty if it is not a string.
     package func text(_ name: String) -> String { self[name].stringValue ?? "" }
 
-    /// A member's whole number, also one written as text.
+    /// A member's integer value, which may be written as a string.
     package func integer(_ name: String) -> Int64? {
         self[name].int64Value ?? self[name].stringValue.flatMap { Int64($0) }
     }

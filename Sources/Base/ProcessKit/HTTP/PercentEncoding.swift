@@ -1,5 +1,5 @@
 extension String {
-    /// With `%XX` for all but the characters that mean nothing in an address.
+    /// Percent-encodes everything except the unreserved characters of a URL.
     package var percentEncoded: String {
         utf8.map { byte in
             switch Unicode.Scalar(byte) {

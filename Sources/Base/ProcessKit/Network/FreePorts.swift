@@ -1,11 +1,11 @@
 import Glibc
 import Synchronization
 
-/// Ports of the loopback address that nobody uses. Those given out are held until ``close()``, and the process gives
-/// out none of them again: a server that is restarted finds its port as it left it.
+/// Finds free loopback ports. They are reserved until ``close()``, and this process does not hand them out again, so a
+/// restarted server finds its port free.
 package struct FreePorts: ~Copyable {
-    /// Where any port is taken from: below those that Linux gives to outgoing connections (from 32768 on), one of which
-    /// could have the port before its server does.
+    /// The range for random ports. It is below Linux's ephemeral range (from 32768), where an outgoing connection could
+    /// take a port before its server does.
     package static let any = 15_000..<30_000
 
     private static let given = Mutex<Set<Int>>([])
@@ -16,12 +16,12 @@ package struct FreePorts: ~Copyable {
 
     deinit { for descriptor in self.held { Glibc.close(descriptor) } }
 
-    /// `wanted` if it is free, else the next free one behind it; 0 is any. Nil if there is none.
+    /// `wanted` if it is free, else the next free port above it; 0 picks a random one. Nil if there is none.
     package mutating func next(from wanted: Int = 0, attempts: Int = 1_000) -> UInt16? {
         for attempt in 0..<max(1, attempts) {
             let number = wanted == 0 ? Int.random(in: Self.any) : wanted + attempt
             if wanted == 0, !Self.take(number) { continue }
-            // Only listening keeps others away, since addresses are used again.
+            // With `SO_REUSEADDR`, only a listening socket reserves a port.
             guard let port = UInt16(exactly: number),
                 let socket = try? ListeningSocket.open(host: SocketAddress.loopback, port: port, backlog: 1)
             else { continue }
@@ -31,9 +31,9 @@ package struct FreePorts: ~Copyable {
         return nil
     }
 
-    /// Notes that a port is given out. When most are, all may be given out again.
+    /// Records a port as handed out. The record is cleared once it holds half the range.
     ///
-    /// - Returns: whether it was not before.
+    /// - Returns: whether the port was not handed out before.
     private static func take(_ number: Int) -> Bool {
         self.given.withLock { given in
             if given.count > self.any.count / 2 { given = [] }
@@ -41,13 +41,13 @@ package struct FreePorts: ~Copyable {
         }
     }
 
-    /// Lets go of all, for those who are to listen there.
+    /// Releases the ports so that servers can listen on them.
     package mutating func close() {
         for descriptor in self.held { Glibc.close(descriptor) }
         self.held = []
     }
 
-    /// Some that differ, free at this moment.
+    /// Distinct ports that are currently free.
     package static func find(_ count: Int) throws -> [UInt16] {
         var ports = FreePorts()
         var found: [UInt16] = []

@@ -1,8 +1,7 @@
 import Glibc
 
-/// A socket that is bound, as a server's.
 package enum ListeningSocket {
-    /// Binds, and listens if `backlog` is above 0. Whoever calls closes the descriptor.
+    /// Binds, and listens if `backlog` is above 0. The caller closes the descriptor.
     /// - Parameters:
     ///   - host: an IPv4 address as a number.
     ///   - port: 0 for any.
@@ -13,7 +12,7 @@ package enum ListeningSocket {
     ) throws -> (descriptor: Int32, port: UInt16) {
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { throw SystemFailure.system("make a socket") }
-        // As a server does: a port that only closed connections still remember is free.
+        // Like a server, allow binding a port that only closed connections still occupy.
         var on: Int32 = 1
         setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<Int32>.size))
         var address = SocketAddress.make(host: host, port: port)

@@ -1,6 +1,6 @@
 package import Glibc
 
-/// IPv4 addresses as the system wants them.
+/// Helpers for `sockaddr_in`.
 package enum SocketAddress {
     /// 127.0.0.1 as a number.
     package static let loopback: UInt32 = 0x7F00_0001

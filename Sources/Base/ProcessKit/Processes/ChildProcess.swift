@@ -1,7 +1,7 @@
 package import Glibc
 import Synchronization
 
-/// A process started by this one, in a process group of its own, and ended with its object.
+/// A child process in its own process group, killed when this object is deallocated.
 package final class ChildProcess: Sendable {
     /// How a process ended.
     package enum Ending: Hashable, Sendable, CustomStringConvertible {
@@ -19,7 +19,8 @@ package final class ChildProcess: Sendable {
     /// Where its standard input comes from.
     package enum Input: Sendable {
         case file(String)
-        /// From a pipe that ends with this process, at the latest: a child that reads it notices that it is alone.
+        /// A pipe that closes when this process exits at the latest, so a child that reads it notices that it is
+        /// orphaned.
         case pipe
 
         package static let nothing = Input.file("/dev/null")
@@ -27,7 +28,7 @@ package final class ChildProcess: Sendable {
 
     /// Where its standard output goes.
     package enum Output: Sendable {
-        /// Behind the end of a file.
+        /// Appended to a file.
         case file(String)
         /// To an open descriptor of this process.
         case descriptor(Int32)
@@ -98,8 +99,8 @@ package final class ChildProcess: Sendable {
         case .descriptor(let descriptor): posix_spawn_file_actions_adddup2(&actions, descriptor, 1)
         case .errors: posix_spawn_file_actions_adddup2(&actions, 2, 1)
         }
-        // A group of its own: what a terminal sends reaches this process alone, and a shell is ended with what it
-        // started.
+        // A separate process group keeps terminal signals from the child, and lets a shell be killed with its own
+        // children.
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
@@ -121,9 +122,9 @@ package final class ChildProcess: Sendable {
         return (child, ends[1])
     }
 
-    // MARK: Its input
+    // MARK: Input
 
-    /// Says that there is no more to do, to a process that reads its standard input.
+    /// Closes its standard input.
     package func closeInput() {
         self.input.withLock { input in
             if input >= 0 { close(input) }
@@ -138,7 +139,7 @@ package final class ChildProcess: Sendable {
         }
     }
 
-    // MARK: Its end
+    // MARK: Termination
 
     /// How it ended; nil while it runs.
     package var ending: Ending? {
@@ -165,7 +166,7 @@ package final class ChildProcess: Sendable {
         if self.isRunning { _ = Glibc.kill(self.identifier, number) }
     }
 
-    /// Ends the process and its group at once, and returns when it is gone.
+    /// Kills the process and its group, and waits until it is gone.
     package func kill() {
         self.lastEnding.withLock { ending in
             guard ending == nil else { return }
@@ -176,11 +177,11 @@ package final class ChildProcess: Sendable {
         }
     }
 
-    /// Waits for its end; nil when it takes longer.
+    /// Waits for it to exit; nil on a timeout.
     package func waitForEnd(seconds: Double) -> Ending? { waitFor(seconds: seconds, every: 0.001) { self.ending } }
 
-    /// Waits for its end; kills it when it takes longer.
-    /// - Throws: when it had to be killed.
+    /// Waits for it to exit, and kills it on a timeout.
+    /// - Throws: if it had to be killed.
     @discardableResult
     package func requireEnd(seconds: Double) throws -> Ending {
         if let ending = self.waitForEnd(seconds: seconds) { return ending }
@@ -188,7 +189,7 @@ package final class ChildProcess: Sendable {
         throw SystemFailure("Expected process \(self.identifier) to end within \(seconds) s, but it did not")
     }
 
-    /// Asks it to end, and ends it if it has not done so in time.
+    /// Sends SIGTERM, and kills it if it has not exited in time.
     @discardableResult
     package func stop(seconds: Double = 20) -> Ending? {
         self.signal(SIGCONT)
@@ -198,7 +199,7 @@ package final class ChildProcess: Sendable {
         return self.ending
     }
 
-    /// The kernel's letter for what a process does (`R`, `S`, `T` ...); nil when there is no such process.
+    /// A process's state letter (`R`, `S`, `T` ...); nil if there is no such process.
     package static func stateLetter(_ identifier: pid_t) -> Character? {
         // The name in parentheses may hold anything; it ends at the last parenthesis.
         guard let text = Files.text("/proc/\(identifier)/stat"), let end = text.lastIndex(of: ")") else { return nil }

@@ -1,4 +1,4 @@
-/// What a command that was run to its end left behind.
+/// The exit status and output of a finished command.
 package struct CommandResult: Sendable, CustomStringConvertible {
     package let ending: ChildProcess.Ending
     /// What it wrote to standard output.
@@ -10,8 +10,8 @@ package struct CommandResult: Sendable, CustomStringConvertible {
     package var lines: [String] { self.output.split(separator: "\n").map { String($0) } }
     package var description: String { "\(self.ending)\n\(self.output)\n\(self.errors)" }
 
-    /// Runs a command to its end; one that takes longer is killed.
-    /// - Parameter input: what it reads from standard input; nothing unless given.
+    /// Runs a command to completion, and kills it on a timeout.
+    /// - Parameter input: its standard input; empty by default.
     package static func of(
         _ arguments: [String],
         input: String? = nil,
@@ -41,7 +41,7 @@ package struct CommandResult: Sendable, CustomStringConvertible {
     }
 
     /// Runs a command that has to succeed.
-    /// - Throws: unless its exit code is 0, with what it said.
+    /// - Throws: unless its exit code is 0, with its output.
     @discardableResult
     package static func require(
         _ arguments: [String],

@@ -1,8 +1,7 @@
 import Foundation
 import Synchronization
 
-/// Threads that were started together and are awaited together. For work that blocks: it has threads of its own and
-/// never holds up the pool of the program.
+/// Threads that are joined together. Blocking work runs on them so that it never holds up the cooperative pool.
 package final class ThreadGroup: Sendable {
     private let group = DispatchGroup()
 
@@ -19,12 +18,12 @@ package final class ThreadGroup: Sendable {
         thread.start()
     }
 
-    /// Blocks until all have ended; false when that takes longer.
+    /// Blocks until all have finished; false on a timeout.
     @discardableResult
     package func join(seconds: Double) -> Bool { self.group.wait(timeout: .now() + seconds) == .success }
 }
 
-/// A flag that many threads look at. Once set it stays so.
+/// A thread-safe flag that cannot be reset.
 package final class Latch: Sendable {
     private let isSet = Atomic<Bool>(false)
 
