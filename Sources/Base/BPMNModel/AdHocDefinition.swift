@@ -1,11 +1,11 @@
-/// What an ad-hoc sub-process begins with and when it ends (`zeebe:adHoc`, BPMN 2.0.2, clause 10.3.5).
+/// The settings of an ad-hoc sub-process (`zeebe:adHoc`, BPMN 2.0.2, clause 10.3.5).
 package struct AdHocDefinition: Hashable, Sendable {
-    /// Gives the ids of the elements to begin with; nil for none.
+    /// The IDs of the elements to activate first; nil for none.
     package var activeElements: ModelExpression?
     package var output: LoopOutput?
-    /// Ends the sub-process when it holds; asked each time something inside has come to its end.
+    /// Completes the sub-process when it is true; evaluated each time an inner element completes.
     package var completionCondition: ModelExpression?
-    /// Whether what is still active is terminated then, or waited for.
+    /// Whether active elements are then terminated rather than awaited.
     package var cancelsRemaining: Bool
     /// Whether one inner instance ends before the next begins.
     package var isSequential: Bool
@@ -25,7 +25,7 @@ package struct AdHocDefinition: Hashable, Sendable {
     }
 }
 
-/// What a model says about an element of an ad-hoc sub-process, for whoever chooses among them.
+/// Describes an element of an ad-hoc sub-process to the worker that chooses among them.
 package struct ElementNotes: Hashable, Sendable {
     package var documentation: String?
     /// `zeebe:properties` in model order; names are unique.

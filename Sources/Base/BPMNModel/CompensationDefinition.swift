@@ -1,8 +1,8 @@
-/// What undoes completed activities.
+/// A compensation event definition.
 package struct CompensationDefinition: Hashable, Sendable {
-    /// On a boundary event: the activity that undoes the one it is attached to.
+    /// On a boundary event: the compensation handler of the activity that it is attached to.
     package var handlerID: String?
-    /// On an event that throws: the activity to undo; nil for all of its scope.
+    /// On a throw event: the activity to compensate; nil for its whole scope.
     package var activityID: String?
 
     package init(handlerID: String? = nil, activityID: String? = nil) {

@@ -1,4 +1,4 @@
-/// A day of the calendar, as far as cron expressions ask for it.
+/// A calendar day, with the properties that cron expressions need.
 struct CronDay {
     /// 1 to 31.
     let dayOfMonth: Int

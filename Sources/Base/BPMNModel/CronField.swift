@@ -17,7 +17,7 @@ struct CronField {
     /// 0 and 7 are Sunday.
     static let dayOfWeek = CronField(range: 0...7, names: ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"])
 
-    /// The values of a list as bits, or nil for text that is none.
+    /// The values of a list as a bit set; nil if the text is invalid.
     func bits(_ text: Substring) -> UInt64? {
         var bits: UInt64 = 0
         for item in text.split(separator: ",", omittingEmptySubsequences: false) {

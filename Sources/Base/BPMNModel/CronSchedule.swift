@@ -15,7 +15,7 @@ package struct CronSchedule: Hashable, Sendable {
         "@weekly": "0 0 0 * * 0", "@daily": "0 0 0 * * *", "@midnight": "0 0 0 * * *", "@hourly": "0 0 * * * *",
     ]
 
-    /// Nil for text that is no cron expression with six fields and no macro.
+    /// Nil unless the text is a cron expression with six fields, or a macro.
     package init?(_ text: String) {
         let fields = (CronSchedule.macros[text] ?? text).split(separator: " ")
         guard fields.count == 6,

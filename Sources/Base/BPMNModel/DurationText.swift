@@ -2,7 +2,7 @@
 ///
 /// Years and months are refused because their length depends on the calendar.
 package enum DurationText {
-    /// 365 days in milliseconds: far from every overflow.
+    /// 365 days in milliseconds, far from any overflow.
     package static let longest: Int64 = 365 * 86_400_000
 
     /// Nil when `text` is no duration, or longer than ``longest``.

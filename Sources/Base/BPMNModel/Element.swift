@@ -5,7 +5,7 @@ package struct JobDefinition: Hashable, Sendable {
     package var retries: ModelExpression
     /// In model order; keys are unique.
     package var headers: [TaskHeader]
-    /// Headers whose values are known only when the job is made.
+    /// Headers whose values are evaluated when the job is created.
     package var settings: [JobSetting]
     package var policy: JobPolicy?
 
@@ -22,9 +22,9 @@ package struct JobDefinition: Hashable, Sendable {
     }
 }
 
-/// A header of a job with the value of an expression; there is none when the value is null.
+/// A job header whose value is an expression. It is omitted if the value is null.
 package struct JobSetting: Hashable, Sendable {
-    /// What the value has to be, and how it is written down.
+    /// The required type of the value, and its encoding.
     package enum Form: Hashable, Sendable {
         case text
         /// A list of names, as a JSON array.
@@ -57,14 +57,13 @@ package struct TaskHeader: Hashable, Sendable {
     }
 }
 
-/// A worker that is asked when something happens to an element (`zeebe:executionListener`) or to a user task
-/// (`zeebe:taskListener`).
+/// An execution listener (`zeebe:executionListener`) or a user task listener (`zeebe:taskListener`), run as a job.
 package struct Listener: Hashable, Sendable {
-    /// By the names of `eventType`.
+    /// Named as in `eventType`.
     package enum Event: String, Hashable, Sendable, CaseIterable {
         case start
         case end
-        /// Once, before the first instance of an activity that is done more than once.
+        /// Once, before the first instance of a multi-instance activity.
         case beforeAll
         /// When a process instance is canceled.
         case cancel
@@ -74,7 +73,7 @@ package struct Listener: Hashable, Sendable {
         case completing
         case canceling
 
-        /// Whether it is about a user task, not about its element.
+        /// Whether it is a task listener event rather than an execution listener event.
         package var isOfTask: Bool {
             switch self {
             case .start, .end, .beforeAll, .cancel: false
@@ -222,25 +221,26 @@ package struct Element: Hashable, Sendable {
         set { fields.attachedTo = newValue }
     }
 
-    /// Whether a boundary event interrupts its activity, or the start of an event sub-process what is around it.
+    /// Whether a boundary event interrupts its activity, or the start event of an event sub-process its enclosing
+    /// scope.
     package var isInterrupting: Bool {
         get { parts.fields.isInterrupting }
         set { fields.isInterrupting = newValue }
     }
 
-    /// Whether a sub-process is a transaction, which a cancel end event undoes.
+    /// Whether a sub-process is a transaction, which a cancel end event compensates.
     package var isTransaction: Bool {
         get { parts.fields.isTransaction }
         set { fields.isTransaction = newValue }
     }
 
-    /// Whether an activity undoes another one, and is entered by no flow.
+    /// Whether an activity is a compensation handler, which has no incoming flow.
     package var isForCompensation: Bool {
         get { parts.fields.isForCompensation }
         set { fields.isForCompensation = newValue }
     }
 
-    /// In model order, which is the order in which they are asked.
+    /// In model order, which is the order in which they run.
     package var listeners: [Listener] {
         get { parts.fields.listeners }
         _modify { yield &fields.listeners }
@@ -267,7 +267,7 @@ package struct Element: Hashable, Sendable {
         set { change { $0.event = newValue } }
     }
 
-    /// What has to hold for a complex gateway to go on.
+    /// The condition under which a complex gateway fires.
     package var activationCondition: ModelExpression? {
         get { rare?.fields.activationCondition }
         set { change { $0.activationCondition = newValue } }
@@ -310,7 +310,7 @@ package struct Element: Hashable, Sendable {
         set { change { $0.form = newValue } }
     }
 
-    /// Why the activity is done more than once.
+    /// The multi-instance or standard loop characteristics.
     package var loop: LoopDefinition? {
         get { rare?.fields.loop }
         set { change { $0.loop = newValue } }
@@ -340,19 +340,19 @@ package struct Element: Hashable, Sendable {
         set { change { $0.furtherEvents = newValue } }
     }
 
-    /// How many flows have to be taken to an activity before it begins.
+    /// How many tokens must arrive before an activity starts.
     package var startQuantity: Int32 {
         get { rare?.fields.startQuantity ?? 1 }
         set { change { $0.startQuantity = newValue } }
     }
 
-    /// How often an activity takes each flow by which it is left.
+    /// How many tokens an activity emits on each outgoing flow that it takes.
     package var completionQuantity: Int32 {
         get { rare?.fields.completionQuantity ?? 1 }
         set { change { $0.completionQuantity = newValue } }
     }
 
-    /// The one local variable that gets what the element ends with, as an object; on an event, the error it catches.
+    /// The local variable that receives the element's result as an object; on an event, the caught error.
     package var resultVariable: String? {
         get { rare?.fields.resultVariable }
         set { change { $0.resultVariable = newValue } }
@@ -370,13 +370,13 @@ package struct Element: Hashable, Sendable {
         set { change { $0.formData = newValue } }
     }
 
-    /// What a process is started with.
+    /// The declared inputs of a process.
     package var inputs: [ProcessInput] {
         get { rare?.fields.inputs ?? [] }
         set { change { $0.inputs = newValue } }
     }
 
-    /// Whether, in this process, what had completed inside an interrupted sub-process can still be undone.
+    /// Whether activities that completed inside an interrupted sub-process of this process can still be compensated.
     package var undoesInterrupted: Bool {
         get { rare?.fields.undoesInterrupted ?? false }
         set { change { $0.undoesInterrupted = newValue } }
@@ -406,8 +406,8 @@ package struct Element: Hashable, Sendable {
     }
 }
 
-/// What an element consists of. The engine looks at elements all the time, and each look copies one: this is a single
-/// pointer there. It is changed only by an element that shares it with no other, so it is safe to send.
+/// The copy-on-write storage of an element. The engine copies elements constantly, so a copy is a single pointer. It is
+/// mutated only when uniquely referenced, which makes it safe to send.
 private final class ElementParts: Hashable, @unchecked Sendable {
     struct Fields: Hashable, Sendable {
         var id: String
@@ -438,7 +438,7 @@ private final class ElementParts: Hashable, @unchecked Sendable {
     func hash(into hasher: inout Hasher) { hasher.combine(fields) }
 }
 
-/// What few elements have, and the others need no room for.
+/// Properties that few elements have, stored separately to save memory.
 private final class RareParts: Hashable, Sendable {
     struct Fields: Hashable {
         var event: EventDefinition?

@@ -1,5 +1,5 @@
-/// The kinds of element a process is made of, by their names in BPMN. The engine has one behaviour per kind. A new one
-/// is a case here with its row, a row in the table of the parser, and one in the table of behaviours.
+/// The kinds of BPMN element. The engine has one behaviour per kind. A new kind needs a case with its traits here, a
+/// row in the parser's table, and one in the table of behaviours.
 public enum ElementKind: String, Hashable, Sendable, CaseIterable {
     case process
     case subProcess
@@ -27,7 +27,7 @@ public enum ElementKind: String, Hashable, Sendable, CaseIterable {
     case adHocSubProcess
     case adHocSubProcessInnerInstance
 
-    /// Each element instance in the log spells its kind, and the compiler's own initializer would hash the text.
+    /// Every element instance in the log stores its kind as text, and the synthesized initializer would hash it.
     public init?(rawValue: String) {
         let length = rawValue.utf8.count
         let found = ElementKind.lengths.first { $0.length == length && $0.kind.rawValue == rawValue }
@@ -37,12 +37,12 @@ public enum ElementKind: String, Hashable, Sendable, CaseIterable {
 
     private static let lengths: [(length: Int, kind: ElementKind)] = allCases.map { ($0.rawValue.utf8.count, $0) }
 
-    /// What the rules for models and the engine have to know of it.
+    /// The properties that model validation and the engine need.
     package var traits: ElementTraits {
         switch self {
         case .process: ElementTraits("process", .process, hasChildren: true)
         case .subProcess: ElementTraits("sub-process", .activity, .asInside, hasChildren: true)
-        // No flow leads into it, so it holds up none.
+        // It has no incoming flow, so it cannot make a flow wait.
         case .eventSubProcess:
             ElementTraits("event sub-process", .eventSubProcess, .always, hasChildren: true)
         case .startEvent: ElementTraits("start event", .catching, .withoutEvent)
@@ -71,7 +71,7 @@ public enum ElementKind: String, Hashable, Sendable, CaseIterable {
     }
 }
 
-/// What sets kinds of elements apart, besides what they do.
+/// The static properties of an element kind.
 package struct ElementTraits: Hashable, Sendable {
     package enum Role: Hashable, Sendable {
         case process
@@ -82,13 +82,13 @@ package struct ElementTraits: Hashable, Sendable {
         /// An event that is thrown.
         case throwing
         case gateway
-        /// Holds the instances of an activity together; models have none of it.
+        /// Contains the instances of a looping activity; never appears in a model.
         case wrapper
-        /// Begins with an event, beside whatever else goes on in its scope. Has mappings, but no flows.
+        /// Started by an event, concurrently with the rest of its scope. Has mappings, but no flows.
         case eventSubProcess
     }
 
-    /// Whether an instance gets through at once, so that a loop of nothing else would never end.
+    /// Whether an instance completes without waiting, so that a loop of only such elements would never end.
     package enum Passing: Hashable, Sendable {
         case never
         case always
@@ -102,11 +102,11 @@ package struct ElementTraits: Hashable, Sendable {
         case asInside
     }
 
-    /// As findings name it.
+    /// Its name in validation messages.
     package let words: String
     package let role: Role
     package let passing: Passing
-    /// Whether elements are inside of it, which begin at a start event.
+    /// Whether it contains elements, which begin at a start event.
     package let hasChildren: Bool
 
     init(_ words: String, _ role: Role, _ passing: Passing = .never, hasChildren: Bool = false) {

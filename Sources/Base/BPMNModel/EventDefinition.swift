@@ -81,7 +81,7 @@ package struct ConditionalDefinition: Hashable, Sendable {
     }
 }
 
-/// One end of a link: from where it is thrown it goes on where the same name is caught.
+/// One end of a link: the flow continues from the throw event at the catch event of the same name.
 package struct LinkDefinition: Hashable, Sendable {
     package var name: String
 
@@ -110,7 +110,7 @@ package enum EventDefinition: Hashable, Sendable {
     case escalation(EscalationDefinition)
     case signal(SignalDefinition)
     case compensation(CompensationDefinition)
-    /// The end of a transaction that is undone.
+    /// Cancels a transaction.
     case cancel
     case link(LinkDefinition)
     case conditional(ConditionalDefinition)
@@ -119,7 +119,7 @@ package enum EventDefinition: Hashable, Sendable {
 }
 
 extension EventDefinition {
-    /// Whether what throws it goes on, or ends, at once.
+    /// Whether its throw event completes without waiting.
     package var passesWhenThrown: Bool {
         switch self {
         case .terminate, .signal, .escalation, .link: true
@@ -127,7 +127,7 @@ extension EventDefinition {
         }
     }
 
-    /// Whether throwing it ends everything around.
+    /// Whether throwing it ends the enclosing scope.
     package var endsScope: Bool {
         switch self {
         case .terminate, .cancel: true
@@ -138,12 +138,12 @@ extension EventDefinition {
     /// The definitions that it is made of: itself, unless there are several.
     package var parts: [EventDefinition] { if case .multiple(let multiple) = self { multiple.parts } else { [self] } }
 
-    /// Whether what catches it goes on at once, for there is nothing to wait for.
+    /// Whether its catch event completes without waiting.
     package var passesWhenCaught: Bool { if case .link = self { true } else { false } }
 }
 
 extension EventDefinition {
-    /// The name under which it is published to all who wait; nil for what is not.
+    /// The name of a message or signal; nil for other events.
     package var publishedName: ModelExpression? {
         switch self {
         case .message(let message): message.name
@@ -154,9 +154,9 @@ extension EventDefinition {
 }
 
 extension Element {
-    /// Whether all of its events have to happen before it does (`parallelMultiple`).
+    /// Whether all of its events must occur before it triggers (`parallelMultiple`).
     package var waitsForAll: Bool { if case .multiple(let multiple)? = event { multiple.isParallel } else { false } }
 
-    /// What the element waits for or throws, each by itself: that of an event, or the message of a receive task.
+    /// The individual event definitions of an event, or the message of a receive task.
     package var eventParts: [EventDefinition] { message.map { [.message($0)] } ?? event?.parts ?? [] }
 }

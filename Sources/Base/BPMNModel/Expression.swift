@@ -1,6 +1,5 @@
-/// A value in a model: written out, or an expression to evaluate.
+/// A value in a model: a literal, or an expression to evaluate.
 package enum ModelExpression: Hashable, Sendable {
-    /// Text that stands for itself.
     case literal(String)
     /// A FEEL expression, without its leading `=`.
     case feel(String)

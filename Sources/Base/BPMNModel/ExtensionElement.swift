@@ -3,7 +3,7 @@
 package struct ExtensionElement: Hashable, Sendable {
     /// Without its prefix.
     package var name: String
-    /// Those that are not empty.
+    /// The non-empty attributes.
     package var attributes: [String: String]
     package var text: String
     package var children: [ExtensionElement]
@@ -45,7 +45,7 @@ extension Element {
     /// Whether it calls a service that is chosen, or whose access to variables is restricted.
     package var isServiceNode: Bool { kind == .serviceTask && self[extension: "serviceNode"] != nil }
 
-    /// The variables that its service may read and write; nil if it does not say.
+    /// The variables that its service may read and write; nil if it declares none.
     package var declaredAccess: (read: [String], write: [String])? {
         (self[extension: "access"] ?? self[extension: "serviceNode"]?.child("access"))
             .map { ($0.names("read"), $0.names("write")) }

@@ -1,15 +1,15 @@
-/// How a receive task or an event-based gateway to which no flow leads begins process instances (BPMN 2.0.2, clauses
+/// How a receive task or an event-based gateway without incoming flows starts process instances (BPMN 2.0.2, clauses
 /// 10.3.3 and 10.6.6).
 package enum Instantiation: Hashable, Sendable {
-    /// Each of its events begins an instance, which waits for no other one.
+    /// Each of its events starts an instance, which does not wait for the others.
     case anyEvent
-    /// The first of its events begins an instance, which waits for all others.
+    /// The first of its events starts an instance, which waits for all the others.
     case allEvents
 }
 
 extension ProcessModel {
-    /// What begins instances when something happens, in file order: start events, receive tasks that instantiate, and
-    /// what is behind event-based gateways that do.
+    /// The elements that can start instances, in file order: start events, instantiating receive tasks, and the
+    /// elements after instantiating event-based gateways.
     package var instantiatingElements: [Int] {
         elements[0].children.filter { index in
             switch elements[index].kind {
@@ -21,7 +21,7 @@ extension ProcessModel {
         }
     }
 
-    /// The gateway that begins instances by the event at this place.
+    /// The instantiating gateway that precedes this element.
     package func instantiatingGateway(before index: Int) -> Int? {
         guard let flow = elements[index].incoming.first else { return nil }
         let source = flows[flow].source

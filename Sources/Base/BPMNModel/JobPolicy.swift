@@ -1,19 +1,19 @@
-/// What the engine does about the attempts of a job, whoever works on it (`thalweg:jobPolicy`,
+/// A job's retry and timeout policy, which the engine applies for any worker (`thalweg:jobPolicy`,
 /// `docs/internals/runners.md`). Times are in milliseconds.
 package struct JobPolicy: Hashable, Sendable {
-    /// The wait after the first failure.
+    /// The backoff after the first failure.
     package var delay: Int64 = 0
-    /// Each wait is so many times as long as the one before.
+    /// The multiplier for each further backoff.
     package var factor = 1.0
     package var maxDelay = DurationText.longest
     /// No attempt is offered later than this after the job was created.
     package var maxDuration: Int64?
-    /// The share of a wait that chance may take off it, from 0 to 1.
+    /// The largest fraction of a backoff that is randomly subtracted, from 0 to 1.
     package var jitter = 0.0
-    /// The codes that are worth another attempt; empty for all. A `*` at the end stands for any rest.
+    /// The error codes to retry; empty for all. A trailing `*` is a wildcard.
     package var retryOn: [String] = []
     package var neverOn: [String] = []
-    /// How long a worker may keep the job. With it, an activation that runs out is a failed attempt.
+    /// How long a worker may hold the job. If set, an expired activation counts as a failed attempt.
     package var timeout: Int64?
     /// Whether workers get only the variables of the element itself.
     package var isIsolated = false
@@ -30,9 +30,9 @@ package struct JobPolicy: Hashable, Sendable {
         return !neverOn.contains(where: matches) && (retryOn.isEmpty || retryOn.contains(where: matches))
     }
 
-    /// The wait after so many failed attempts.
+    /// The backoff after a number of failed attempts.
     ///
-    /// - Parameter chance: from 0 to 1.
+    /// - Parameter chance: a random number from 0 to 1.
     package func wait(afterAttempt attempt: Int32, chance: Double) -> Int64 {
         var (growth, square, exponent) = (1.0, factor, max(attempt, 1) - 1)
         while exponent > 0 {
@@ -45,15 +45,15 @@ package struct JobPolicy: Hashable, Sendable {
     }
 }
 
-/// A variable that an instance gets from whoever starts it (`thalweg:input`).
+/// An input variable that is passed when an instance is started (`thalweg:input`).
 package struct ProcessInput: Hashable, Sendable {
     package var name: String
     package var isRequired = false
-    /// What it is if it is absent or null. It sees the inputs before it.
+    /// The default if it is absent or null. It can refer to earlier inputs.
     package var fallback: ModelExpression?
-    /// What has to hold of it, under the name `value`.
+    /// A condition that it must meet, in which it is called `value`.
     package var check: ModelExpression?
-    /// What the check wants, in words: "a whole number".
+    /// Describes the check in error messages: "a whole number".
     package var expectation: String
 
     package init(name: String, expectation: String) {

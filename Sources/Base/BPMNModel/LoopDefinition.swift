@@ -1,4 +1,4 @@
-/// Why an activity is done more than once (BPMN 2.0.2, clause 10.3.8).
+/// The loop characteristics of an activity (BPMN 2.0.2, clause 10.3.8).
 package struct LoopDefinition: Hashable, Sendable {
     package enum Repetition: Hashable, Sendable {
         /// Once for each item of a list.
@@ -14,10 +14,10 @@ package struct LoopDefinition: Hashable, Sendable {
     package var isSequential: Bool
     /// How many inner instances of a parallel loop are active at most; nil for all.
     package var concurrency: Int32?
-    /// The local variable that has the item.
+    /// The local variable that holds the current item.
     package var inputElement: String?
     package var output: LoopOutput?
-    /// Ends the loop early when it holds; asked each time an inner instance completes.
+    /// Ends the loop early when it is true; evaluated each time an inner instance completes.
     package var completionCondition: ModelExpression?
     /// What is thrown when inner instances complete.
     package var events: [LoopEvent]
@@ -60,9 +60,9 @@ package struct LoopEvent: Hashable, Sendable {
     }
 }
 
-/// What the inner instances of a loop leave behind.
+/// How the results of a loop's inner instances are collected.
 package struct LoopOutput: Hashable, Sendable {
-    /// The variable that has the list of results.
+    /// The variable that receives the list of results.
     package var collection: String
     /// What each inner instance adds to it.
     package var element: ModelExpression

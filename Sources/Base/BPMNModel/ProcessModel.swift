@@ -1,6 +1,6 @@
 /// One executable process of a model file, checked and ready to run.
 package struct ProcessModel: Hashable, Sendable {
-    /// The process itself is element 0; a scope stands before what it contains.
+    /// The process itself is element 0, and a scope precedes its children.
     package let elements: [Element]
     package let flows: [SequenceFlow]
     package let versionTag: String?
@@ -28,9 +28,9 @@ package struct ProcessModel: Hashable, Sendable {
     /// The position of the element with this id.
     package func index(of elementID: String) -> Int? { elementIndexByID[elementID] }
 
-    /// The same process with its elements and flows in a given order, in which what is stored refers to them.
+    /// The same process with its elements and flows reordered to match the indexes in stored data.
     ///
-    /// - Returns: nil unless these are the ids of all its elements and of all its flows, the process itself first.
+    /// - Returns: nil unless these are the IDs of all its elements and flows, with the process itself first.
     package func arranged(elements elementIDs: [String], flows flowIDs: [String]) -> ProcessModel? {
         let flowIndexByID = Dictionary(flows.enumerated().map { ($0.element.id, $0.offset) }) { first, _ in first }
         let elementOrder = elementIDs.compactMap { index(of: $0) }
@@ -64,7 +64,7 @@ package struct ProcessModel: Hashable, Sendable {
 }
 
 extension Element {
-    /// The element after all have got other places.
+    /// The element with its references mapped to the new indexes.
     fileprivate func moved(_ elementPlaces: [Int], _ flowPlaces: [Int]) -> Element {
         var element = self
         element.parent = parent.map { elementPlaces[$0] }

@@ -1,4 +1,4 @@
-/// The distance between two times of a timer, as ISO 8601 writes it: calendar months and an exact length.
+/// An ISO 8601 timer interval: calendar months plus an exact duration.
 package struct TimerInterval: Hashable, Sendable {
     package let months: Int64
     package let milliseconds: Int64
@@ -89,7 +89,7 @@ package struct TimerInterval: Hashable, Sendable {
         return isNegative
     }
 
-    /// The sign is told apart from the value, for a fraction may follow a zero.
+    /// The sign is returned separately, because a fraction may follow `-0`.
     private static func number(_ rest: inout Substring.UTF8View) -> (value: Int64, isNegative: Bool)? {
         let isNegative = sign(&rest)
         var value: Int64 = 0
@@ -102,7 +102,7 @@ package struct TimerInterval: Hashable, Sendable {
         return count > 0 ? (isNegative ? -value : value, isNegative) : nil
     }
 
-    /// The digits behind a point as milliseconds; finer ones are cut off.
+    /// The digits after the decimal point as milliseconds; further digits are dropped.
     private static func thousandths(_ rest: inout Substring.UTF8View) -> Int64? {
         var value: Int64 = 0
         var count = 0
@@ -119,20 +119,20 @@ package struct TimerInterval: Hashable, Sendable {
     private static func add(_ value: Int64, times factor: Int64, to sum: inout Int64) -> Bool {
         let (product, isTooLarge) = value.multipliedReportingOverflow(by: factor)
         let (total, isOverflow) = sum.addingReportingOverflow(product)
-        // The smallest number has no opposite, which a sign in front of all may ask for.
+        // `Int64.min` cannot be negated, which a leading sign may require.
         let isOutOfRange = isTooLarge || isOverflow || total == .min
         sum = isOutOfRange ? 0 : total
         return !isOutOfRange
     }
 }
 
-/// The text of a timer cycle, taken apart: `R[n]/[start/]interval` of ISO 8601, or a cron expression (UTC).
+/// A parsed timer cycle: `R[n]/[start/]interval` of ISO 8601, or a cron expression (UTC).
 package enum TimerCycleSyntax: Hashable, Sendable {
-    /// Repetitions: -1 without end. The start is a date and time, not looked at yet.
+    /// A count of -1 means unlimited. The start is a date and time that has not been parsed yet.
     case repetition(count: Int64, start: String?, TimerInterval)
     case cron(CronSchedule)
 
-    /// Nil for text that is no cycle, and for one that would never fire or never move on.
+    /// Nil for an invalid cycle, and for one that would never fire or never advance.
     package init?(_ text: String) {
         guard text.hasPrefix("R") else {
             guard let cron = CronSchedule(text) else { return nil }
@@ -153,8 +153,8 @@ package enum TimerCycleSyntax: Hashable, Sendable {
 
 /// The text of a timer's date and time.
 package enum TimerDateSyntax {
-    /// The text in the form that FEEL reads: seconds are always there, and of an offset with a zone behind it in
-    /// brackets, as in `…+01:00[Europe/Berlin]`, only the offset is left: it says the instant.
+    /// The text in the form that FEEL reads. Seconds are added if missing. Of an offset followed by a zone in brackets,
+    /// as in `…+01:00[Europe/Berlin]`, only the offset is kept, since it determines the instant.
     package static func normalized(_ text: String) -> String {
         var rest = text[...]
         if rest.last == "]", let bracket = rest.lastIndex(of: "["),
@@ -163,7 +163,7 @@ package enum TimerDateSyntax {
         {
             rest = rest[..<bracket]
         }
-        // Of `2027-01-31T12:00Z` the colon and the seconds are missing.
+        // `2027-01-31T12:00Z` lacks the seconds.
         guard let start = rest.firstIndex(of: "T") else { return String(rest) }
         let clock = rest[rest.index(after: start)...].prefix { $0.isNumber || $0 == ":" }
         guard clock.utf8.count == 5 else { return String(rest) }

@@ -13,7 +13,7 @@ struct Field {
     let accept: String
     /// Milliseconds since 1970.
     let now: Int64
-    /// Of a number, or of the length of a text.
+    /// The minimum of a number, or of a text's length.
     var minimum: Decimal?
     var maximum: Decimal?
     var allowsSeveralFiles = false

@@ -48,11 +48,11 @@ enum FormLimits {
     static let depth = 16
     static let components = 5_000
     static let listRows = 1_000
-    /// With those of all rows of dynamic lists.
+    /// Includes the components in all rows of dynamic lists.
     static let shownComponents = 20_000
-    /// Of all expressions together.
+    /// The total for all expressions.
     static let steps = 5_000_000
-    /// Of all that expressions and templates produce.
+    /// The total output of all expressions and templates.
     static let textBytes = 16 << 20
     /// How often values are recomputed while they still change.
     static let rounds = 32

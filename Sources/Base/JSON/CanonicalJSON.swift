@@ -1,10 +1,9 @@
-/// One text for each value, so that texts can be compared where values are meant: no white space, nothing escaped that
-/// need not be, and of all spellings of a number one (`1.50`, `15e-1` and `1.5` are `1.5`, `-0` is `0`).
+/// One canonical text per value, so that values can be compared as bytes: no white space, no unnecessary escapes, and
+/// one spelling per number (`1.50`, `15e-1` and `1.5` are `1.5`, `-0` is `0`).
 ///
-/// Members stay in the order in which they were written, which people see again. What compares whole objects asks for
-/// them `sorted`.
+/// Members keep their original order, because users see them again. Use `sorted` to compare objects.
 package enum CanonicalJSON {
-    /// The canonical text of one value, made without a tree of it: a client's variables may be large.
+    /// The canonical text of one value. Builds no tree, because a client's variables may be large.
     /// - Parameter bytes: valid JSON, which is not checked again.
     package static func text(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
         if self.isCanonical(bytes) { return Array(bytes) }
@@ -53,14 +52,14 @@ package enum CanonicalJSON {
         self.isDigit(byte) || "+-.eE".utf8.contains(byte)
     }
 
-    /// The canonical text of one value; nil for bytes that are no JSON.
+    /// The canonical text of one value; nil for invalid JSON.
     package static func checkedText(_ bytes: [UInt8]) -> [UInt8]? {
         guard (try? JSONScanner.validate(bytes, limits: self.limits)) != nil else { return nil }
         return self.text(bytes[...])
     }
 
-    /// The canonical text with the members of all objects in the order of their keys' bytes: two values are equal if
-    /// and only if their texts are. Bytes that are no JSON come back as they are.
+    /// The canonical text with every object's members sorted by their keys' bytes, so that equal values have equal
+    /// texts. Invalid JSON is returned unchanged.
     package static func sorted(_ bytes: [UInt8]) -> [UInt8] {
         guard let value = try? JSONParser.parse(bytes, limits: self.limits) else { return bytes }
         var writer = JSONWriter()
@@ -96,15 +95,14 @@ package enum CanonicalJSON {
         }
     }
 
-    /// Whether valid JSON surely is in canonical form already, as most of what programs write is: seen without reading
-    /// values.
+    /// A fast, conservative check that valid JSON is already canonical, as most generated JSON is.
     private static func isCanonical(_ bytes: ArraySlice<UInt8>) -> Bool {
         var isInString = false
         var previous: UInt8 = 0
         for byte in bytes {
             switch byte {
             case UInt8(ascii: "\""): isInString.toggle()
-            // An escape may be one that need not be.
+            // The escape might be unnecessary.
             case UInt8(ascii: "\\"): return false
             case _ where isInString: break
             case 0x20, 0x0A, 0x0D, 0x09, UInt8(ascii: "."), UInt8(ascii: "E"): return false
@@ -120,7 +118,7 @@ package enum CanonicalJSON {
     private static func isDigit(_ byte: UInt8) -> Bool { byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9") }
 }
 
-/// A number as its digits, without zeros at either end, and the place of the point among them.
+/// A number as its digits, without leading or trailing zeros, and the position of the decimal point.
 private struct CanonicalNumber: CustomStringConvertible {
     private var isNegative = false
     private var digits: [UInt8] = []
@@ -149,7 +147,7 @@ private struct CanonicalNumber: CustomStringConvertible {
         while self.digits.last == UInt8(ascii: "0") { self.digits.removeLast() }
     }
 
-    /// Cut off where it would overflow: such numbers stay different from all others by their digits only.
+    /// Clamped to avoid overflow; numbers beyond the limit differ only by their digits.
     private static func exponent(_ text: Substring.UTF8View) -> Int {
         var value = 0
         for byte in text where byte >= UInt8(ascii: "0") {
@@ -158,7 +156,7 @@ private struct CanonicalNumber: CustomStringConvertible {
         return text.first == UInt8(ascii: "-") ? -value : value
     }
 
-    /// Plain notation for up to 34 digits before the point and six zeros behind it, else an exponent.
+    /// Plain notation for up to 34 digits before the point and six zeros after it, else an exponent.
     var description: String {
         guard !self.digits.isEmpty else { return "0" }
         var text = self.isNegative ? "-" : ""

@@ -1,7 +1,7 @@
-/// Finds a key that comes twice in one object, for all objects that are open at once, without decoding plain keys.
+/// Detects duplicate keys in all open objects, without decoding plain keys.
 ///
-/// Small objects compare cheap hashes one by one, which no input can make slow. Larger ones ask a set of hashes that
-/// are seeded anew by every process, so that nobody can prepare keys that collide; the seed never shows in a result.
+/// Small objects compare cheap hashes linearly, which no input can make slow. Larger ones use a set of hashes with a
+/// per-process seed, so that colliding keys cannot be prepared; the seed never affects a result.
 struct DuplicateKeys {
     private struct Entry {
         var hash: UInt64
@@ -10,9 +10,9 @@ struct DuplicateKeys {
 
     private static let smallSize = 32
 
-    /// The keys of all open objects, outermost first; only the first `count` count.
+    /// The keys of all open objects, outermost first; only the first `count` are valid.
     private var entries: [Entry] = []
-    /// The number of keys kept; what it is when an object opens is that object's `firstKey`.
+    /// The number of keys. Its value when an object opens is that object's `firstKey`.
     private(set) var count = 0
     /// The seeded hashes of the objects that have outgrown `smallSize`, by the position of their first key.
     private var largeObjects: [(firstKey: Int, hashes: Set<Int>)] = []
@@ -28,7 +28,7 @@ struct DuplicateKeys {
         }
     }
 
-    /// Adds a key; answers false if the object has it already.
+    /// Adds a key; returns false if it is a duplicate.
     @inline(__always)
     mutating func insert(_ token: JSONStringToken, firstKey: Int, in bytes: JSONBytes) -> Bool {
         let hash: UInt64

@@ -1,7 +1,7 @@
-/// The source bytes of one document. Every read outside of the bytes answers zero, which no JSON token contains, so
-/// that the readers need no bounds checks of their own and still never touch foreign memory.
+/// The source bytes of one document. Out-of-bounds reads return zero, which no JSON token contains, so the readers are
+/// memory-safe without bounds checks of their own.
 struct JSONBytes {
-    /// Valid for `count` bytes while the closure runs that lent the buffer; the readers never outlive it.
+    /// Valid for `count` bytes during the closure that provided the buffer; the readers never outlive it.
     private let base: UnsafePointer<UInt8>?
     let count: Int
 
@@ -16,7 +16,7 @@ struct JSONBytes {
         return base[offset]
     }
 
-    /// Eight bytes with the first one lowest, or nil if fewer are left.
+    /// Eight bytes as a little-endian word, or nil if fewer are left.
     @inline(__always)
     func word(at offset: Int) -> UInt64? {
         guard offset >= 0, offset <= self.count &- 8, let base = self.base else { return nil }

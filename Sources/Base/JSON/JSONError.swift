@@ -1,6 +1,6 @@
 /// Why a document was refused, and where.
 package struct JSONError: Error, Sendable, Hashable, CustomStringConvertible {
-    /// The kind of the problem, for callers that answer different ones differently.
+    /// The kind of problem, for callers that handle them differently.
     package enum Code: Sendable, Hashable {
         /// Not JSON as RFC 8259 defines it.
         case syntax
@@ -10,7 +10,7 @@ package struct JSONError: Error, Sendable, Hashable, CustomStringConvertible {
         case duplicateKey
         /// Well-formed so far, but larger or deeper than the caller allows.
         case limitExceeded
-        /// Valid JSON of another kind than the caller needs, for example an array where an object is due.
+        /// Valid JSON of another kind than the caller needs, for example an array where an object is expected.
         case unexpectedKind
     }
 

@@ -1,4 +1,4 @@
-/// Takes what the grammar reads, in document order. Ranges are positions in the source.
+/// Receives the parser's events in document order. Ranges are positions in the source.
 protocol JSONSink {
     mutating func beginObject(at offset: Int)
     mutating func endObject(at end: Int)
@@ -11,8 +11,8 @@ protocol JSONSink {
     mutating func null(_ range: Range<Int>)
 }
 
-/// The strict grammar of RFC 8259 over one document. It keeps its own stack instead of calling itself, so the depth
-/// of a document never becomes depth of the thread's stack.
+/// The strict grammar of RFC 8259 over one document. It uses an explicit stack, so deep documents cannot overflow the
+/// thread's stack.
 struct JSONGrammar<Sink: JSONSink> {
     /// An array or object that is open.
     private struct Container {
@@ -49,7 +49,7 @@ struct JSONGrammar<Sink: JSONSink> {
         guard self.lexer.offset == self.lexer.bytes.count else { throw self.lexer.expected("the end of the input") }
     }
 
-    /// Reads a scalar, an empty container or the beginning of another one. Answers whether a value must follow.
+    /// Reads a scalar, an empty container or the beginning of another one. Returns whether a value must follow.
     @inline(__always)
     private mutating func value() throws(JSONError) -> Bool {
         self.lexer.skipWhitespace()
@@ -88,7 +88,7 @@ struct JSONGrammar<Sink: JSONSink> {
         return false
     }
 
-    /// Reads a comma, with the key after it if there is one, or the end of the innermost container. Answers whether a
+    /// Reads a comma, with the key after it if there is one, or the end of the innermost container. Returns whether a
     /// value must follow.
     @inline(__always)
     private mutating func afterValue() throws(JSONError) -> Bool {

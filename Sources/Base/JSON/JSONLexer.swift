@@ -1,4 +1,4 @@
-/// A string as it stands in the source, checked but not yet decoded.
+/// A string token, validated but not yet decoded.
 struct JSONStringToken {
     /// The bytes between the quotes.
     var range: Range<Int>
@@ -119,9 +119,8 @@ struct JSONLexer {
         return JSONStringToken(range: range, hasEscapes: hasEscapes)
     }
 
-    /// Goes on to the next quote, backslash, control character or byte that is not ASCII, eight bytes at a time.
-    /// Borrows of the subtractions reach only bytes above the first hit, so that the lowest mark is always a true
-    /// one.
+    /// Skips to the next quote, backslash, control character or non-ASCII byte, eight bytes at a time. The
+    /// subtractions' borrows affect only bytes after the first match, so the lowest marked byte is always a real match.
     @inline(__always)
     private mutating func skipPlainText() {
         let ones: UInt64 = 0x0101_0101_0101_0101

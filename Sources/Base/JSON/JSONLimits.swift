@@ -1,4 +1,4 @@
-/// Bounds for one document. Input comes from anywhere, so every dimension has one.
+/// Limits for one document. Input is untrusted, so every dimension has one.
 package struct JSONLimits: Sendable, Hashable {
     /// The size of the whole document in bytes.
     package var bytes: Int

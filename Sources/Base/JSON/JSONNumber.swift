@@ -1,4 +1,4 @@
-/// A number exactly as it was written. Nothing is rounded: who needs an integer, a decimal or a binary number converts.
+/// A number exactly as it was written, without rounding. Callers convert it to the type that they need.
 package struct JSONNumber: Sendable, Hashable, CustomStringConvertible {
     /// The source text, of RFC 8259's `number` grammar. Two numbers are equal if their texts are: `1` is not `1.0`.
     package let text: String
@@ -76,7 +76,7 @@ package struct JSONNumber: Sendable, Hashable, CustomStringConvertible {
         return result == .min ? nil : -result
     }
 
-    /// The exponent behind the `e`, cut off far outside of any range that matters.
+    /// The exponent after the `e`, clamped far outside any range that matters.
     private static func exponent(_ text: Slice<UnsafeBufferPointer<UInt8>>) -> Int {
         var value = 0
         for byte in text where byte >= UInt8(ascii: "0") {

@@ -12,12 +12,12 @@ package struct JSONObject: Sendable, Equatable {
         }
     }
 
-    /// Up to this size a walk over the members is as fast as a table.
+    /// Up to this size a linear search is as fast as a hash table.
     private static let indexedSize = 16
 
     /// All members in source order.
     package private(set) var members: [Member]
-    /// Positions by key, kept only for objects larger than `indexedSize`; never walked.
+    /// Positions by key, kept only for objects larger than `indexedSize`; never iterated.
     private var positions: [ExactKey: Int]?
 
     package init() {
@@ -56,7 +56,7 @@ package struct JSONObject: Sendable, Equatable {
         }
     }
 
-    /// Takes the member away and returns its value, or nil if there is none. Costs as much as the object is large.
+    /// Removes the member and returns its value, or nil if there is none. O(n).
     @discardableResult
     package mutating func remove(_ key: String) -> JSONValue? {
         guard let position = self.position(of: key) else { return nil }

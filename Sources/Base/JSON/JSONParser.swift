@@ -1,5 +1,5 @@
-/// Strict reading of RFC 8259 into a tree. Refused are: duplicate keys, invalid UTF-8, half surrogate pairs, a byte
-/// order mark, anything before or behind the one value, and every laxity of other parsers.
+/// A strict RFC 8259 parser that builds a tree. It rejects duplicate keys, invalid UTF-8, unpaired surrogates, a byte
+/// order mark, anything before or after the value, and all common extensions.
 package enum JSONParser {
     /// Reads one document.
     package static func parse(

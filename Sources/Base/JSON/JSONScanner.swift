@@ -1,10 +1,10 @@
-/// Checks documents without building a tree, for values that are kept as bytes and read only when somebody asks.
+/// Validates documents without building a tree, for values that are stored as bytes and parsed only on demand.
 package enum JSONScanner {
     /// A member of the outermost object.
     package struct Member: Sendable, Hashable {
         /// The decoded key.
         package var key: String
-        /// Where the value's bytes stand in the document, without white space around them.
+        /// The range of the value's bytes in the document, without surrounding white space.
         package var value: Range<Int>
     }
 

@@ -1,4 +1,4 @@
-/// Turns checked source text of strings into what it stands for.
+/// Decodes validated string tokens.
 enum JSONStringDecoding {
     @inline(__always)
     static func hexadecimalDigit(_ byte: UInt8) -> UInt8? {
@@ -10,7 +10,7 @@ enum JSONStringDecoding {
         }
     }
 
-    /// The string a token stands for. `scratch` only saves allocations.
+    /// The decoded string. `scratch` only saves allocations.
     @inline(__always)
     static func string(_ token: JSONStringToken, in bytes: JSONBytes, scratch: inout [UInt8]) -> String {
         guard token.hasEscapes else { return String(decoding: bytes.slice(token.range), as: UTF8.self) }

@@ -58,7 +58,7 @@ package enum JSONValue: Sendable, Equatable {
         }
     }
 
-    /// The shortest text of the value: no white space, nothing escaped that need not be.
+    /// The compact text: no white space and no unnecessary escapes.
     package func serialized() -> [UInt8] {
         var writer = JSONWriter()
         writer.value(self)

@@ -1,6 +1,6 @@
-/// Writes JSON text into a byte array, without a tree in between. Commas, colons and white space come by themselves.
+/// Writes JSON text directly into a byte array, and inserts commas, colons and white space.
 ///
-/// A sequence of calls that cannot give valid JSON (a value without a key, an end too many) is our own bug and stops.
+/// A sequence of calls that cannot give valid JSON (a value without a key, an unmatched end) is a bug and traps.
 package struct JSONWriter {
     /// How the text is laid out.
     package enum Layout: Sendable {
@@ -28,7 +28,7 @@ package struct JSONWriter {
         self.layout = layout
     }
 
-    /// Has room for so many bytes from the start. For a text that is not kept: it keeps the room, too.
+    /// Reserves capacity up front. Meant for short-lived texts, because the array keeps that capacity.
     package init(capacity: Int) {
         self.init()
         self.bytes.reserveCapacity(capacity)
@@ -220,8 +220,7 @@ package struct JSONWriter {
         self.bytes.append(UInt8(ascii: "\""))
     }
 
-    /// The position of the next byte that cannot stand in a string as it is, or the end; eight bytes at a time, as in
-    /// `JSONLexer`.
+    /// The position of the next byte that must be escaped, or the end; eight bytes at a time, as in `JSONLexer`.
     @inline(__always)
     private static func nextEscaped(_ text: JSONBytes, from start: Int) -> Int {
         let ones: UInt64 = 0x0101_0101_0101_0101

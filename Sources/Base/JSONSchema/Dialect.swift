@@ -47,7 +47,7 @@ enum Dialect: Sendable {
     /// Nil for `const`, `default` and unknown keywords, which may have any value.
     func form(of keyword: String) -> Form? { (self == .draft7 ? Self.forms7 : Self.forms2020)[keyword] }
 
-    /// The first thing that keeps a value from being a schema.
+    /// The first reason why a value is not a valid schema.
     func fault(in schema: JSONValue) -> (pointer: String, expected: String)? {
         guard let object = schema.objectValue else {
             return schema.boolValue == nil ? ("", "a schema: an object, true or false") : nil

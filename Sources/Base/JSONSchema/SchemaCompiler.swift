@@ -2,7 +2,7 @@ import JSON
 
 /// Turns the files of a type and of those that it imports into nodes, and resolves the references between them.
 struct SchemaCompiler {
-    /// Where a subschema stands.
+    /// The location of a subschema.
     struct Place: Hashable {
         let file: Int
         var pointer: [UInt8] = []
@@ -148,7 +148,7 @@ struct SchemaCompiler {
             )
             self.written.append(reference)
         }
-        // Draft-07 ignores all beside a reference.
+        // Draft-07 ignores the siblings of `$ref`.
         if keywords.isEmpty || parts.dialect != .draft7 {
             keywords = try self.assertions(parts) + keywords + self.applicators(parts)
         }
@@ -255,7 +255,7 @@ struct SchemaCompiler {
         return try self.checkedNode(value, at: place, in: resource)
     }
 
-    /// A schema that reaches itself by references alone would never come to look at a value.
+    /// Rejects reference cycles, which would recurse forever without consuming any of the value.
     private func refuseEndlessReferences() throws(SchemaError) {
         var firstVisits = [Int?](repeating: nil, count: self.nodes.count)
         for start in self.nodes.indices {

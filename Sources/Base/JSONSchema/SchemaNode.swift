@@ -132,7 +132,7 @@ enum Keyword: Sendable {
     indirect case condition(Int, then: Int?, else: Int?)
     /// A position in `TypeSchema.links`.
     case reference(Int)
-    /// Stands for the standard's meta-schema.
+    /// Represents the standard's meta-schema.
     case isSchema(Dialect)
     /// `unevaluatedItems` or `unevaluatedProperties`.
     case unevaluated(Kinds, Int)

@@ -3,7 +3,7 @@ package struct TypeName: Hashable, Sendable, CustomStringConvertible {
     package static let fileSuffix = ".schema.json"
     /// For messages.
     package static let form = "1 to 128 letters, digits, '.', '-' and '_', the first a letter"
-    /// By which a client knows the server's warning about a type that is not deployed.
+    /// The prefix by which clients recognise the server's warning about an undeployed type.
     package static let warningStart = "warning: The data type"
 
     package let name: String
@@ -25,7 +25,7 @@ package struct TypeName: Hashable, Sendable, CustomStringConvertible {
         self.init(String(fileName.dropLast(Self.fileSuffix.count)))
     }
 
-    /// What to say when no type is found under a name.
+    /// The error message for a type that is not found.
     package static func absence(of text: String) -> String {
         guard let name = TypeName(text) else {
             return "'\(text.clipped())' is not the name of a data type. Write it like 'customer' or 'customer@3'"

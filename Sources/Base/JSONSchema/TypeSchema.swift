@@ -60,7 +60,7 @@ package struct SchemaError: Error, Sendable, CustomStringConvertible {
 
 /// Bounds on schemas and on the work of one validation. They count steps, not time, so every node decides alike.
 package enum SchemaLimits {
-    /// Of a type together with all that it refers to.
+    /// Counted over a type and everything that it references.
     package static let types = 200
     package static let bytes = 2 << 20
     package static let subschemas = 50_000
@@ -70,7 +70,7 @@ package enum SchemaLimits {
     static let uriBytes = 2_048
     static let patternWork = 2_000_000
     package static let steps = 10_000_000
-    /// Schemas that are applied inside each other.
+    /// The nesting depth of applied schemas.
     package static let depth = 500
     package static let violations = 100
 }
@@ -84,7 +84,7 @@ package struct TypeSchema: Sendable {
     let links: [SchemaLink]
     /// For each schema resource: the nodes of its dynamic anchors.
     let dynamicAnchors: [[String: Int]]
-    /// Roughly the bytes that it takes in memory.
+    /// The approximate memory use in bytes.
     package let weight: Int
 
     /// - Parameter sources: the type, followed by all that it imports, directly or through others.
@@ -137,7 +137,7 @@ package struct TypeSchema: Sendable {
         return Set(names)
     }
 
-    /// The sentence that refuses a value.
+    /// The error message for an invalid value.
     ///
     /// - Parameter subject: what the value is, like "The variable 'customer'".
     package func refusal(of subject: String, _ validation: Validation) -> String {
@@ -147,7 +147,7 @@ package struct TypeSchema: Sendable {
 
 /// A rule that a part of a value breaks.
 package struct Violation: Hashable, Sendable, CustomStringConvertible {
-    /// Of the part (RFC 6901); empty for the whole value.
+    /// The JSON pointer to the part (RFC 6901); empty for the whole value.
     package let pointer: String
     /// The keyword of the schema.
     package let rule: String

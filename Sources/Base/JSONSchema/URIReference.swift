@@ -1,6 +1,6 @@
 /// As much of RFC 3986 as identifiers of schemas need. Nothing is ever fetched.
 struct URIReference {
-    /// All before the fragment.
+    /// The part before the fragment.
     let address: Substring
     /// With `%XX` decoded.
     let fragment: String
