@@ -2,8 +2,8 @@ import Identifiers
 import ProcessEngine
 import ReplicaCore
 
-/// What the committed events of a group say happened, kept beside the state so that both can be compared, with the
-/// rules that no history may break.
+/// A model built from a group's committed events. It is compared with the state, and checks the rules that every
+/// history must obey.
 struct EventModel {
     struct Instance {
         var businessID: String?
@@ -23,7 +23,7 @@ struct EventModel {
         var activations: [Activation] = []
         var isCompleted = false
         var isEnded = false
-        /// Whether the last activation stands: neither over by time, nor taken back, nor ended by its worker.
+        /// Whether the last activation is still valid: not timed out, revoked or finished by its worker.
         var isHeld = false
     }
 
@@ -32,7 +32,7 @@ struct EventModel {
         var jobKey: Key?
     }
 
-    /// A batch ends once so much was done; its last command may go a little beyond.
+    /// The work limit of a batch; its last command may exceed it slightly.
     private static let mostStepsOfBatch = Int(ReplicaLimits().workPerBatch) + 2 * EngineLimits().stepsPerCommand
 
     private(set) var instances: [Key: Instance] = [:]
@@ -45,7 +45,7 @@ struct EventModel {
     /// Instances of the process that a timer starts.
     private var punctualDefinition: Key?
     private var punctualInstances = 0
-    /// The client's request whose receipt was the last event: right after it comes who has asked.
+    /// The client request whose receipt was the last event. The event that names its caller must follow.
     private var unattributed: String?
     /// Timers and when they are due.
     private var timers: [Key: GroupTime] = [:]
@@ -57,7 +57,7 @@ struct EventModel {
     var timerTriggered: (GroupTime) -> Void = { _ in }
     /// Called with every event.
     var eventCommitted: (Event) -> Void = { _ in }
-    /// The receipt that another group has of a request.
+    /// Looks up a request's receipt in the other groups.
     var receiptElsewhere: (RequestID) -> Receipt? = { _ in nil }
 
     var unfinishedCount: Int { self.instances.values.count { $0.state == .active } }
@@ -68,7 +68,7 @@ struct EventModel {
     /// Those that are still going to fire.
     var startTimers: Int { self.timers.keys.count { self.instancesOfTimers[$0] == nil } }
 
-    /// Activations that ended with the latest batch: what is answered to a request of that batch may still name them.
+    /// Activations that ended in the latest batch. Responses to that batch's requests may still include them.
     private var justEnded: Set<Key> = []
 
     mutating func begin(_ header: BatchEntry.Header, report: (String) -> Void) {
@@ -133,7 +133,7 @@ struct EventModel {
         }
     }
 
-    /// Whose timer it is, or was.
+    /// The instance that a timer belongs or belonged to.
     func instance(ofTimer key: Key) -> Key? { self.instancesOfTimers[key] }
 
     /// Whether a job is with the worker that got it by this activation, or was when the latest batch began.
@@ -143,7 +143,7 @@ struct EventModel {
     }
 
     private mutating func keep(_ record: AnsweredRequest, _ report: (String) -> Void) {
-        // Whoever holds none of the jobs any more gets others.
+        // A repeated activation gets new jobs if the worker no longer holds any of the first ones.
         if let known = self.receipts[record.id], known.activations == nil || record.receipt.activations == nil {
             report("request \(record.id) is executed twice, as \(known) and \(record.receipt)")
         }
@@ -153,7 +153,7 @@ struct EventModel {
             self.unattributed = key
             return
         }
-        // Otherwise it has come with its slot, and nobody has asked here.
+        // Otherwise the receipt moved here with its slot, and no client made the request here.
         if original != record.receipt {
             report("request \(record.id) is executed in two groups, as \(original) and \(record.receipt)")
         }

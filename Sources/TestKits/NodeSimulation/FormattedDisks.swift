@@ -9,7 +9,7 @@ import StateStore
 import Synchronization
 import TestCatalogue
 
-/// Disks as `cluster init` and `cluster join` leave them, made once in a process.
+/// Disks as `cluster init` and `cluster join` leave them, cached per process.
 enum FormattedDisks {
     private struct Kind: Hashable {
         var node: NodeID

@@ -2,10 +2,10 @@ import Outcomes
 import ProcessEngine
 import Simulation
 
-/// What the planted mistakes of a node's driver say in place of the truth.
+/// The wrong responses that injected bugs in a node's driver produce.
 struct GatewayPlants {
     private var handedOut: [RequestID: Answer] = [:]
-    /// By a name that nobody will repeat: what the request is really called.
+    /// Maps a unique substitute ID to the request's real ID.
     private var renamed: [RequestID: RequestID] = [:]
 
     /// Remembers the first jobs that were handed out for a request.
@@ -13,10 +13,10 @@ struct GatewayPlants {
         if !jobs.isEmpty, self.handedOut[id] == nil { self.handedOut[id] = .jobsActivated(jobs) }
     }
 
-    /// The first jobs of a request, whatever has become of them.
+    /// The first jobs handed out for a request, even if they are no longer held.
     func first(_ id: RequestID) -> Answer? { self.handedOut[id] }
 
-    /// Gives a request another name each time it comes.
+    /// Gives a request a new ID each time it arrives.
     mutating func rename(_ id: RequestID) -> RequestID {
         let name = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: UInt64(self.renamed.count) + 1)
         self.renamed[name] = id
@@ -25,7 +25,7 @@ struct GatewayPlants {
 
     func realName(_ id: RequestID) -> RequestID { self.renamed[id] ?? id }
 
-    /// An instance as if it had ended with nothing.
+    /// A response as if the instance had ended without variables.
     static func created(_ instance: Key) -> Answer {
         .instanceCreated(
             .init(
@@ -41,13 +41,13 @@ struct GatewayPlants {
         )
     }
 
-    /// Whoever waits for the end of an instance, and cannot be told of it, is told that it ended with nothing.
+    /// Replaces an unknown outcome of awaiting an instance with an empty result.
     func spoiled(_ outcome: RequestOutcome, _ options: NodeSimulationOptions) -> RequestOutcome {
         guard options.has(.awaitedResultsDropped), case .unknown(_, let instance?) = outcome else { return outcome }
         return .answered(Self.created(instance))
     }
 
-    /// What can be said of a request from its receipt alone.
+    /// The response that can be derived from a request's receipt alone.
     static func answer(_ receipt: Receipt) -> Answer? {
         if let instance = receipt.instance { return Self.created(instance.key) }
         if let key = receipt.madeKey { return .made(key: key, tenantID: defaultTenantID) }

@@ -7,8 +7,8 @@ import Simulation
 import StateStore
 import TestCatalogue
 
-/// Checks one group over the whole world from what each step changed: the properties of the Raft paper (figure 3) as
-/// far as they are seen from outside of a replica, that what the log acknowledged stays, and equal states.
+/// Checks one group across all nodes after each step: the externally visible properties of the Raft paper (figure 3),
+/// the durability of acknowledged writes, and the equality of states.
 final class GroupChecker {
     /// What a node's log has acknowledged.
     private struct Mirror {
@@ -56,18 +56,18 @@ final class GroupChecker {
     private var votes: [NodeID: [Term: NodeID]] = [:]
     private var contents: [EntryID: UInt64] = [:]
     private var committed: [LogIndex: Term] = [LogIndex(1): Term(1)]
-    /// No later than this term was each of them committed.
+    /// An upper bound on the term in which each entry was committed.
     private var committingTerms: [LogIndex: Term] = [:]
     private var digests: [LogIndex: StateDigest] = [:]
     private var mirrors: [NodeID: Mirror] = [:]
-    /// What a log may also hold when it is opened: work that was not acknowledged before a power cut.
+    /// What a log may also hold when it is opened: writes that were not acknowledged before a power cut.
     private var unacknowledged: [NodeID: Mirror] = [:]
     private var applied: [NodeID: LogIndex] = [:]
     private var terms: [NodeID: Term] = [:]
     private var commits: [NodeID: LogIndex] = [:]
-    /// The members that each node went by after its last step.
+    /// The membership that each node used after its last step.
     private var members: [NodeID: ClusterConfiguration] = [:]
-    /// Questions about events that nobody has read yet, by the entry they wait for.
+    /// Checks that wait for the events up to an entry to be read.
     private var questions: [(index: LogIndex, ask: (EventModel) -> Void)] = []
 
     init(group: GroupID, report: @escaping (String) -> Void) {
@@ -79,7 +79,7 @@ final class GroupChecker {
 
     // MARK: The log
 
-    /// Before work goes to a log.
+    /// Called before a write goes to a log.
     func willPersist(_ work: StorageAppend, hardState: HardState?, by node: NodeID) {
         for entry in work.entries {
             var hash = TraceHash()
@@ -89,7 +89,7 @@ final class GroupChecker {
                 self.report("log matching: \(entry.id) differs on \(node)")
             }
             self.contents[entry.id] = hash.value
-            // A follower of a deposed leader may take what is void already, but never in place of what counts.
+            // A follower of a deposed leader may append obsolete entries, but never over committed ones.
             if let term = self.committed[entry.index], term != entry.term,
                 self.mirrors[node]?.term(at: entry.index) == term
             {
@@ -101,14 +101,14 @@ final class GroupChecker {
         self.unacknowledged[node] = mirror
     }
 
-    /// Work is durable: from now on no power cut may take it away.
+    /// Called when a write is durable; no power cut may lose it from now on.
     func didPersist(by node: NodeID) {
         guard let mirror = self.unacknowledged.removeValue(forKey: node) else { return }
         self.mirrors[node] = mirror
         self.noteVote(mirror.hardState, by: node)
     }
 
-    /// A node votes once in a term, for ever.
+    /// A node never votes twice in a term.
     private func noteVote(_ hardState: HardState, by node: NodeID) {
         guard let vote = hardState.vote else { return }
         if let known = self.votes[node]?[hardState.term], known != vote {
@@ -117,13 +117,13 @@ final class GroupChecker {
         self.votes[node, default: [:]][hardState.term] = vote
     }
 
-    /// A log that was closed has begun anew behind a state of another member's.
+    /// Called when a closed log was restarted after another member's state.
     func reset(_ node: NodeID, to id: EntryID) {
         self.mirrors[node]?.begin(after: id)
         self.unacknowledged[node] = nil
     }
 
-    /// Nothing of the work was kept, for lack of space.
+    /// Called when a write was dropped for lack of space.
     func didNotPersist(by node: NodeID) { self.unacknowledged[node] = nil }
 
     /// Calls `body` with the due time of each timer that is triggered, when that is committed.
@@ -132,10 +132,10 @@ final class GroupChecker {
     /// Calls `body` with each event, when that is committed. It must not look at `events`, which is changing.
     func onEvent(_ body: @escaping (Event) -> Void) { self.events.eventCommitted = body }
 
-    /// Says how to find the receipts of the other groups.
+    /// Sets the lookup for the receipts of the other groups.
     func findReceipts(_ body: @escaping (RequestID) -> Receipt?) { self.events.receiptElsewhere = body }
 
-    /// Looks at a log that was opened: what it acknowledged must be there.
+    /// Checks that a reopened log has everything that it acknowledged.
     func opened(_ group: HostedGroup, by node: NodeID) {
         self.terms[node] = nil
         self.commits[node] = nil
@@ -177,7 +177,7 @@ final class GroupChecker {
 
     // MARK: Steps
 
-    /// Looks at a replica after a step.
+    /// Checks a replica after a step.
     func stepped(_ group: HostedGroup, on node: NodeID) {
         let replica = group.replica
         if let fault = replica.fault { self.report("\(node) stopped: \(fault)") }
@@ -206,7 +206,7 @@ final class GroupChecker {
             self.checkCompleteness(group, node)
         }
         guard replica.commitIndex > self.highestCommit else { return }
-        // The step may have applied a change of members that an older quorum committed.
+        // The step may have applied a membership change that an older quorum committed.
         let isDurable = [replica.configuration, self.members[node] ?? replica.configuration].contains { members in
             members.quorum.result { self.hasDurable(replica.commitIndex, of: replica.term, $0) } == .won
         }
@@ -225,11 +225,11 @@ final class GroupChecker {
 
     private func checkCompleteness(_ group: HostedGroup, _ node: NodeID) {
         guard var mirror = self.mirrors[node] else { return }
-        // What waits for the disk is in its log already.
+        // Entries that are queued for the disk count as part of its log.
         for work in group.core.unwritten { mirror.take(work, nil) }
         var index = mirror.base.index.next
         while index <= self.highestApplied {
-            // Who was elected late, for a term that others have left behind, may lack what they have committed since.
+            // A leader elected late, for a term that others have left, may lack what they have committed since.
             if let term = self.committed[index], self.committingTerms[index] ?? .zero < group.replica.term,
                 mirror.term(at: index) != term
             {
@@ -242,7 +242,7 @@ final class GroupChecker {
         }
     }
 
-    /// Follows what a replica has applied, event by event where nobody had applied it before.
+    /// Tracks what a replica has applied, and reads the events that no replica had applied before.
     private func follow(_ group: HostedGroup, _ node: NodeID) {
         let position = group.replica.position
         let index = position.appliedIndex
@@ -262,7 +262,7 @@ final class GroupChecker {
         if let term = self.committed[index], term != position.appliedTerm {
             self.report("state machine safety: \(node) applied \(position.appliedTerm)/\(index), others \(term)")
         }
-        // A leader may have opened its next batch already, and a rotten state is to be found by the nodes themselves.
+        // Skip a leader that has opened its next batch, and a corrupted state, which the nodes must detect themselves.
         if !group.replica.hasOpenBatch, !group.isRotten, group.replica.damage == nil {
             self.compare(group.replica.digest, at: index, "\(node)")
         }
@@ -283,11 +283,11 @@ final class GroupChecker {
         self.answerQuestions()
     }
 
-    /// Whether a node cannot read its log because a bit of it was changed.
+    /// Whether a node cannot read its log because of an injected bit flip.
     var isExcused: (NodeID) -> Bool = { _ in false }
 
-    /// Asks about the events up to an entry, now or once they are known. A node may know an entry to be committed that
-    /// nobody has applied: when its state turns out to be damaged in the step that says so.
+    /// Runs a check on the events up to an entry, now or once they are known. An entry can be committed but applied
+    /// nowhere, if the node's state is found damaged in the step that commits it.
     func whenRead(through index: LogIndex, _ ask: @escaping (EventModel) -> Void) {
         if index <= self.highestApplied { ask(self.events) } else { self.questions.append((index, ask)) }
     }
@@ -318,7 +318,7 @@ final class GroupChecker {
     /// The term of an entry that is known to be committed.
     func committedTerm(at index: LogIndex) -> Term? { self.committed[index] }
 
-    /// What states come to after an entry, as far as anybody has got there.
+    /// The digest of the state after an entry, if any replica has reached it.
     func digest(at index: LogIndex) -> StateDigest? { self.digests[index] }
 
     private func compare(_ digest: StateDigest, at index: LogIndex, _ who: String) {

@@ -10,7 +10,7 @@ import Simulation
 import StateStore
 import TestCatalogue
 
-/// One group on one node while the node runs: the production replica with its state, and what its driver keeps.
+/// One group on a running node: the production replica, its state, and its driver's bookkeeping.
 final class HostedGroup {
     let number: GroupID
     let core: GroupHost
@@ -18,37 +18,37 @@ final class HostedGroup {
     private(set) var state: SQLiteState
     private(set) var generation: UInt64
     let reader: SimulatedLogReader
-    /// What is being written to the log, and when the last piece was.
+    /// The log write in progress, and the time of the last one.
     var work: LogWork?
     var lastWrite = 0
-    /// What leaders offer to this replica, and the last offer.
+    /// Incoming snapshot offers, and the last one.
     var arrival = SnapshotArrival()
     var lastOffer: RaftMessage?
-    /// The files of what has arrived.
+    /// The files of the received snapshot.
     var incoming: SimulatedSnapshot?
-    /// What this replica offers to others; in a run of some seconds everything goes faster.
+    /// Outgoing snapshot offers, with timeouts shortened for a run of a few seconds.
     var departure = SnapshotDeparture(timing: .init(idle: 5_000, historyPatience: 3_000))
     /// The files that were made for others, by number.
     var outgoing: [UInt64: SimulatedSnapshot] = [:]
-    /// The latest way to another member's state in place of a damaged one, and how many there were.
+    /// The latest attempt to replace a damaged state, and the number of attempts.
     var replacement: StateReplacement?
     var replacements = 0
-    /// Another member's state, in place of a damaged one.
+    /// Another member's state, fetched to replace a damaged one.
     var fetched: SimulatedSnapshot?
     /// When a wake-up is planned, in simulated time.
     var wake: Int?
-    /// Those who want something of the group at this node.
+    /// The group's pending requests on this node.
     var requests: Requests
-    /// What they were last told of it.
+    /// The leader and membership last reported to them.
     var seen: (leader: NodeID?, members: ClusterConfiguration) = (nil, ClusterConfiguration())
     var wasAsleep = false
     let host: SimulatedHost
     let marker = TrapMarker()
-    /// Until when its thread is at something that takes long.
+    /// Until when its thread is busy with a slow operation.
     var busyUntil = 0
-    /// Whether the last save met a full disk, as its thread may learn only when there is space again.
+    /// Whether the last save hit a full disk; its thread may learn that only after space is free again.
     var hasSavedOnFullDisk = false
-    /// What has come while its thread was held up.
+    /// Inputs that arrived while its thread was blocked.
     private var waiting = ReplicaInbox()
     private var variableReader: VariableReader?
 
@@ -58,7 +58,7 @@ final class HostedGroup {
     init(_ number: GroupID, host: SimulatedHost, log: any DurableLog, seed: UInt64, time: WallTime) throws {
         self.number = number
         self.host = host
-        // Each life of a node has names of its own.
+        // Each start of a node has its own IDs.
         let life = host.id.rawValue << 40 | UInt64(host.life) << 8 | UInt64(number.rawValue)
         self.requests = Requests(
             node: host.id,
@@ -72,7 +72,7 @@ final class HostedGroup {
         host.removeGenerations(of: number, but: self.generation)
         let folder = SimulatedHost.folder(number, self.generation)
         let state = try SQLiteState(folder: folder, schema: .simulated, options: host.stateOptions)
-        // A founder of an added group may have ended between the beginning of its log and that of its state.
+        // A founder of an added group may have crashed between creating its log and its state.
         if Int(number.rawValue) > host.options.foundedGroups, status.stateGeneration == 0,
             status.snapshot.index == Founding.index
         {
@@ -93,7 +93,7 @@ final class HostedGroup {
         limits.commitNoticeMilliseconds = 5
         limits.openBatches = host.options.openBatches
         limits.compressesEvents = host.options.compressesEvents
-        // In a run of some seconds there are to be many saves.
+        // Save often, so that a run of a few seconds has many saves.
         limits.saveMilliseconds = 200
         limits.plantedDefects = host.options.plantedInReplicas
         if !host.options.has(.unboundedInstances) {
@@ -105,7 +105,7 @@ final class HostedGroup {
         }
         var environment = EngineEnvironment(modelReader: SimulatedModelReader())
         environment.limits.stepsPerCommand = host.options.stepsPerCommand
-        // With the few rows of a run, a move of slots is to take several steps.
+        // Make a slot move take several steps even with the few rows of a run.
         environment.limits.slotRowsPerStep = 24
         let replica = try Replica(
             raft: RaftNode(configuration: configuration, storage: self.reader),
@@ -126,9 +126,9 @@ final class HostedGroup {
         self.core = GroupHost(replica: replica, timing: timing, time: time)
     }
 
-    /// Whether a row of the state is not what was written.
+    /// Whether a row of the state is corrupted.
     var isRotten: Bool { self.host.rotten.contains(self.number) }
-    /// Whether its digest says the same as its rows, and both are wrong.
+    /// Whether its rows are corrupted but its digest matches them.
     var isWrong: Bool { self.host.wrong.contains(self.number) }
     var isLeader: Bool { self.replica.role == .leader }
 
@@ -140,12 +140,12 @@ final class HostedGroup {
 
     // MARK: Waiting
 
-    /// Until when the group's thread takes nothing.
+    /// Until when the group's thread is blocked.
     var heldUpUntil: Int { max(self.host.hungUntil, self.busyUntil) }
 
-    /// What arrives while the group's thread is held up. Nobody ticks meanwhile.
+    /// Queues an input while the group's thread is blocked. Ticks are dropped.
     ///
-    /// - Returns: whether there is room; without it, what others send is lost, as on its way.
+    /// - Returns: whether there is room; if not, a message is lost as if in the network.
     @discardableResult
     func put(_ input: ReplicaInput) -> Bool {
         if case .tick = input { return true }
@@ -159,14 +159,14 @@ final class HostedGroup {
     /// The files of a snapshot that this node has offered; nil if they are no longer here.
     ///
     /// - Parameters:
-    ///   - offer: what the snapshot says of them.
+    ///   - offer: the snapshot's data, which identifies them.
     ///   - time: by the host's clock.
     func read(_ offer: [UInt8], time: WallTime) -> SimulatedSnapshot? {
         let number = SimulatedSnapshot.number(in: offer)
         return self.departure.read(number: number, now: time) ? self.outgoing[number] : nil
     }
 
-    /// A copy of what is committed, made as the node's own snapshots are, beside whatever the writer has open.
+    /// Copies the committed state as the node's own snapshots do, concurrently with the writer's open transaction.
     func copyState() throws -> SimulatedSnapshot {
         let target = "snapshot/\(self.number)/\(StateFile.name)"
         // A power cut may have left something of an earlier attempt.
@@ -203,7 +203,7 @@ final class HostedGroup {
         }
     }
 
-    /// Goes on with another state, which the log names already.
+    /// Switches to another state, to which the log already refers.
     func change(to generation: UInt64, _ state: SQLiteState) {
         self.variableReader = nil
         self.incoming = nil
@@ -216,7 +216,7 @@ final class HostedGroup {
         self.host.isReplaced(self.number)
     }
 
-    /// What is kept of the saved state's digest, and what follows from its rows.
+    /// The saved state's stored digest, and the one recomputed from its rows.
     func recomputedDigest() throws -> (kept: StateDigest, found: StateDigest, at: LogIndex) {
         let scan = try DigestScan(self.state.openReader(), schema: .simulated)
         var found: StateDigest?
@@ -224,11 +224,11 @@ final class HostedGroup {
         return (scan.expected, found ?? scan.expected, scan.position.appliedIndex)
     }
 
-    /// Changes rows that no client is told of, and what is kept of them along.
+    /// Corrupts rows that no client sees, and updates the digest to match.
     ///
     /// - Parameters:
-    ///   - place: which row, of those there are.
-    ///   - addsRows: whether rows are added where the next ones will be, in place of changing one.
+    ///   - place: selects one of the existing rows.
+    ///   - addsRows: whether to add rows that collide with future ones, instead of changing one.
     /// - Returns: whether there was such a row.
     func spoil(place: Int, addsRows: Bool) throws -> Bool {
         let reader = try self.state.openReader()
@@ -247,13 +247,13 @@ final class HostedGroup {
             job.updatedAt = job.updatedAt + 7
             try self.state.rows(JobRecord.self).update(job.key) { $0 = job }
         }
-        // What was applied before is saved along.
+        // This also saves what was applied before.
         try self.state.commit(self.replica.position)
         return true
     }
 
-    /// Saved instances that may leave the state, as the history finds them: through a connection of its own. Those that
-    /// are about to leave are among them once more only when they are gone.
+    /// Saved instances that may be removed from the state, found through a separate connection as the history does.
+    /// Returns none while earlier ones are still being removed.
     func finishedInstances(limit: Int) throws -> [Key] {
         guard limit > 0, self.replica.archivedPending == 0 else { return [] }
         let reader = try self.variableReader ?? VariableReader(self.state)
@@ -261,7 +261,7 @@ final class HostedGroup {
         return try reader.finishedInstances(limit: limit)
     }
 
-    /// The committed value of a variable in a scope, through a connection of its own as queries have one.
+    /// The committed value of a variable in a scope, read through a separate connection as queries do.
     func committedVariable(_ name: String, scope: Key) throws -> [UInt8]? {
         let reader = try self.variableReader ?? VariableReader(self.state)
         self.variableReader = reader
@@ -269,7 +269,7 @@ final class HostedGroup {
     }
 }
 
-/// A reading connection beside the writer's.
+/// A read connection alongside the writer's.
 private final class VariableReader {
     private let database: Database
     private let statement: Statement

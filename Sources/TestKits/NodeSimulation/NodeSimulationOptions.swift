@@ -6,24 +6,24 @@ import ReplicaCore
 import SQLite
 import Simulation
 
-/// The circumstances of one run, all drawn from its seed so that runs differ in kind and not only in chance. Times are
-/// simulated milliseconds, chances thousandths.
+/// The parameters of one run, all drawn from its seed so that runs differ in kind and not only in timing. Times are
+/// simulated milliseconds, and chances are thousandths.
 struct NodeSimulationOptions: Sendable {
     var seed: UInt64
-    /// How the run differs from what its seed says.
+    /// Overrides for the seed's parameters.
     var scenario: ScenarioOptions
     var founders: Int
-    /// Whether there is one server that is no member of a cluster and never will be, as many people run it. One founder
-    /// without this is a cluster that may grow.
+    /// Whether it is a single server that can never join a cluster. Without this, one founder is a cluster that may
+    /// grow.
     var isAlone = false
     /// Whether the group of definitions runs too; otherwise group 1 is given its definitions directly.
     var hasClusterGroup: Bool
-    /// How many groups keep instances in the end. More than one take the group of definitions.
+    /// The final number of instance groups. More than one requires the group of definitions.
     var instanceGroups = 1
-    /// How many of them are added while the world runs.
+    /// How many of them are added during the run.
     var addedGroups = 0
     var faultyTime = 12_000
-    /// In this time without faults everything must come to rest.
+    /// The fault-free time within which everything must settle.
     var healingTime = 60_000
     var tickTime = 50
     var lossChance: Int
@@ -40,26 +40,26 @@ struct NodeSimulationOptions: Sendable {
     var instances: Int
     var registers: Int
     var workers: Int
-    /// For how long jobs are handed out, in milliseconds.
+    /// The range of job activation timeouts, in milliseconds.
     var jobTimes = 300...3_000
-    /// Whether workers name what they ask for, and ask again under the same name when the answer does not reach them.
+    /// Whether workers send an idempotency key, and retry with it when the response is lost.
     var repeatsActivations = false
     var maxMessageBytes: Int
     var maxInflightMessages: Int
     var leaseGrace: Int64
-    /// Batches of a leader that may be on their way at the same time.
+    /// How many of a leader's batches may be in flight at once.
     var openBatches: Int
     var compressesEvents = false
     /// Whether there is an instance that never ends by itself.
     var hasRunaway: Bool
-    /// Whether there is an instance whose timer ends every process that triggers it.
+    /// Whether there is an instance whose timer crashes every process that triggers it.
     var hasTrap: Bool
-    /// Whether nodes watch each other and keep alarms, which takes the group of definitions.
+    /// Whether nodes monitor each other and keep alarms, which requires the group of definitions.
     var hasAlarms = false
     /// How likely each kind of fault is, relative to the others.
     var weights: [(kind: FaultKind, weight: Int)]
 
-    /// Draws the circumstances for a seed.
+    /// Draws the parameters for a seed.
     init(seed: UInt64, scenario: ScenarioOptions = ScenarioOptions()) {
         var random = SplitMix64(seed: seed ^ 0x0DE5_0000_71DE_5EED)
         func range(_ lowest: Int, _ highest: Int) -> Int { lowest + random.next(below: highest - lowest + 1) }
@@ -90,16 +90,16 @@ struct NodeSimulationOptions: Sendable {
         self.weights = FaultKind.ofNodes.map { ($0, range(0, 4)) }
         self.hasRunaway = range(0, 3) == 0
         self.hasTrap = range(0, 3) == 0
-        // So short that many activations are over before anybody hears of them.
+        // So short that many activations expire before the worker hears of them.
         if Self.isChosen(seed, by: 0x0DE5_0000_4A57_0064) {
             self.jobTimes = 20...300
             self.repeatsActivations = true
         }
-        // Others must take the same course whatever version of the library compresses.
+        // Only for some seeds: the others must take the same course with any version of the compression library.
         self.compressesEvents = Self.isChosen(seed, by: 0x0DE5_0000_2517_0004)
         let isAlone = Self.isChosen(seed, by: 0x0DE5_0000_A10E_008C)
         self.addedGroups = scenario.addedGroups ?? 0
-        // A server that is alone cannot get more groups.
+        // A single server cannot add groups.
         if isAlone, !scenario.disabledFaults.contains(.alone), self.addedGroups == 0 { self.beAlone() }
         if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) { (self.hasAlarms, self.hasClusterGroup) = (true, true) }
         if self.hasClusterGroup, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
@@ -109,7 +109,7 @@ struct NodeSimulationOptions: Sendable {
         if self.instanceGroups > 1 { self.healingTime *= 2 }
     }
 
-    /// No seed by itself has a world that grows, so the mistakes that show only there bring one along.
+    /// No seed adds groups by itself, so defects that need added groups turn them on.
     private static func showingDefects(_ asked: ScenarioOptions) -> ScenarioOptions {
         let ofGrowth: Set<Defect> = [.addedGroupsNotSearched, .cursorsOfOneGroup, .lastOccurrenceDropped]
         guard asked.groups == nil, !asked.defects.isDisjoint(with: ofGrowth) else { return asked }
@@ -118,16 +118,16 @@ struct NodeSimulationOptions: Sendable {
         return options
     }
 
-    /// Whether a seed is of the eighth that a number chooses. This is drawn apart from all else, so that the other
-    /// seeds take the course they would take without it.
+    /// Whether a seed is in the eighth of all seeds that a number selects. It uses a separate generator, so the other
+    /// seeds' runs are unaffected.
     ///
-    /// - Parameter number: one by which none of the seeds is chosen that tests name for something else.
+    /// - Parameter number: must not select any seed that tests use for something else.
     private static func isChosen(_ seed: UInt64, by number: UInt64) -> Bool {
         var random = SplitMix64(seed: seed ^ number)
         return random.next(below: 8) == 0
     }
 
-    /// A server that is alone has all groups, and waits for nobody's leases.
+    /// A single server has all groups and waits for no other node's leases.
     private mutating func beAlone() {
         self.isAlone = true
         self.founders = 1
@@ -136,7 +136,7 @@ struct NodeSimulationOptions: Sendable {
         self.weights.removeAll { FaultKind.ofClusters.contains($0.kind) }
     }
 
-    /// Several groups of instances sleep, and so soon that they often do in a run of some seconds.
+    /// With several instance groups, they sleep so soon that it happens often in a run of a few seconds.
     var sleep: SleepTiming? {
         guard self.instanceGroups > 1 else { return nil }
         var timing = SleepTiming()
@@ -145,11 +145,11 @@ struct NodeSimulationOptions: Sendable {
         return timing
     }
 
-    /// What an instance may do by itself; little, so that a run comes to the end of it.
+    /// An instance's work budget, small enough for a run to exhaust it.
     static let instanceBurst: Int64 = 300
     static let instanceWorkInAll: Int64 = 900
 
-    /// What nodes do with what they find on their disks.
+    /// How nodes treat unsynced data that they find on their disks.
     var settling: WriteAheadSettling {
         self.has(.cacheTrustedAtOpen) ? .nothing : self.has(.givenUpPagesTrusted) ? .syncs : .rewrites
     }
@@ -179,10 +179,10 @@ struct NodeSimulationOptions: Sendable {
         return (first.rawValue...UInt32(last)).map { GroupID($0) }
     }
 
-    /// What one command of an instance does before others come first.
+    /// How many steps one command of an instance takes before it yields.
     var stepsPerCommand: Int { self.has(.batchesWithoutEnd) ? 6_000 : EngineLimits().stepsPerCommand }
 
-    /// The mistakes to be made by replicas.
+    /// The bugs to inject into replicas.
     var plantedInReplicas: PlantedReplicaDefects {
         var planted: PlantedReplicaDefects = []
         if self.has(.leaderDigestIsTruth) { planted.insert(.leaderDigestIsTruth) }
@@ -197,20 +197,20 @@ struct NodeSimulationOptions: Sendable {
 }
 
 extension FaultKind {
-    /// Nothing passes in one direction.
+    /// A link is cut in one direction.
     static let oneWayCut = Self("one-way-cut")
     /// A node's clock or disk is found to be wrong, so that it may not lead for a while.
     static let mayNotLead = Self("may-not-lead")
 
-    /// A sync does not return for many election times; nothing that waits for the disk gets on.
+    /// A sync hangs for many election timeouts, blocking everything that waits for the disk.
     static let hungDisk = Self("hung-disk")
-    /// While a leader's disk hung another node came to lead; not a fault, but counted like one.
+    /// Another node became leader while a leader's disk hung; not a fault, but counted like one.
     static let hangOutlived = Self("hang-outlived")
-    /// A command ends every process that executes it.
+    /// A command crashes every process that executes it.
     static let trap = Self("trap")
 
-    /// The run is that of a server that is alone; not a fault, but counted like one. Without it the seed has the
-    /// cluster that it would have otherwise.
+    /// The run uses a single server; not a fault, but counted like one. If it is disabled, the seed runs its cluster
+    /// instead.
     static let alone = Self("alone")
 
     /// A notification about an alarm has arrived; not a fault, but counted like one.
@@ -230,12 +230,12 @@ extension FaultKind {
     /// It has found an instance in an added group; not a fault, but counted like one.
     static let foundInAddedGroup = Self("found-in-added-group")
 
-    /// What takes other nodes: to be cut off from, to join, or to give back what is damaged.
+    /// Faults that need other nodes: to be cut off from, to join, or to repair damage.
     static let ofClusters: Set<FaultKind> = [
         .partition, .oneWayCut, .membership, .diskLoss, .rottenRow, .wrongRow, .strayRows, .bitFlip,
     ]
 
-    /// What the world does to its nodes, in a fixed order.
+    /// The faults that are injected into nodes, in a fixed order.
     static let ofNodes: [FaultKind] = [
         .powerCut, .crashAtWrite, .crash, .partition, .oneWayCut, .diskStall, .diskFull, .clockJump, .pause, .transfer,
         .compaction, .membership, .diskLoss, .mayNotLead, .rottenRow, .killAtWrite, .syncFailure,

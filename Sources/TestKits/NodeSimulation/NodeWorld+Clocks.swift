@@ -3,13 +3,13 @@ import RaftCore
 import ReplicaCore
 import Simulation
 
-/// What speaks against a node as leader: its clock, and the space on its disk.
+/// Conditions that keep a node from leading: its clock, and its disk space.
 extension NodeWorld {
     private static let comparisonTime = (first: 20, later: 500)
-    /// How often a node looks at the space on its disk.
+    /// How often a node checks its disk space.
     private static let spaceTime = 1_000
 
-    /// A node begins without knowing whether its clock is right. With the planted mistake nobody ever compares any.
+    /// A node starts without knowing whether its clock is right. With the injected bug, clocks are never compared.
     func beginClocks(_ host: SimulatedHost) {
         let isAlone = self.options.founders == 1
         host.right = LeaderEligibility(isClockKnown: isAlone || self.options.has(.wallClockTime))

@@ -8,22 +8,22 @@ import Simulation
 import StateStore
 
 extension FaultKind {
-    /// A row of a state is not what was written.
+    /// A row of a state is corrupted.
     static let rottenRow = Self("rotten-row")
-    /// A row of a state, and what is kept of all rows, are not what was written: only the other members can tell.
+    /// A row of a state is corrupted and the digest matches it, so only the other members can tell.
     static let wrongRow = Self("wrong-row")
-    /// Rows that were never written are in the way of those to come, so that an entry cannot be applied.
+    /// Spurious rows collide with future ones, so that an entry cannot be applied.
     static let strayRows = Self("stray-rows")
-    /// A rotten state was noticed; not a fault, but counted like one.
+    /// A corrupted state was detected; not a fault, but counted like one.
     static let rottenFound = Self("rotten-found")
     /// A state was replaced by another member's.
     static let repair = Self("state-repair")
 }
 
-/// States that rot, are found, and are replaced.
+/// Corrupting, detecting and replacing states.
 extension NodeWorld {
     private static let transferTime = 20...600
-    /// In a run of some seconds everything goes faster.
+    /// Timeouts shortened for a run of a few seconds.
     private static let replacementTiming = StateReplacement.Timing(patience: 5_000, answer: 500, round: 50, rest: 200)
 
     // MARK: Reports
@@ -31,8 +31,8 @@ extension NodeWorld {
     func tell(_ report: StateReport, _ group: HostedGroup, of host: SimulatedHost) {
         let number = group.number
         if group.isRotten { self.lastWrongReport = self.now }
-        // What was said may be said again: the sender may not know that it has arrived. Where somebody is wrong it
-        // matters most.
+        // Reports may be duplicated, since the sender may not know that they arrived. This matters most for a corrupted
+        // state.
         let repeats = group.isRotten || group.isWrong ? 500 : self.duplicateChance
         for member in group.replica.latestMembership.configuration.allMembers where member != host.id {
             for _ in 0...(self.chance(repeats) ? 1 : 0) {
@@ -47,27 +47,27 @@ extension NodeWorld {
         }
     }
 
-    /// A state that is known to be wrong is read by nobody.
+    /// Checks that a state known to be damaged serves no reads.
     func checkServesNothing(_ actions: [HostAction], _ host: SimulatedHost, _ group: HostedGroup) {
         for case .replica(.readReady(_)) in actions {
             return self.violation("a damaged state serves nothing: \(host.id) lets somebody read group \(group.number)")
         }
     }
 
-    /// Looks whether the rows of a state come to what is kept of them, as a node's background scan does.
+    /// Checks that a state's rows match its stored digest, as a node's background scan does.
     func scan(_ group: HostedGroup, on host: SimulatedHost) throws {
         guard group.replica.damage == nil, !group.replica.isAlone else { return }
         if let damage = try self.damagedPage(of: group) { return self.step(host, group, [.damageFound(damage)]) }
         let (kept, found, index) = try group.recomputedDigest()
         if kept != found { return self.step(host, group, [.damageFound("the rows come to another digest")]) }
-        // A power cut may have taken back what was wrong.
+        // A power cut may have undone the corruption.
         if group.isRotten, self.checkers[group.number]?.digest(at: index) == found { host.isSound(group.number) }
     }
 
-    // MARK: Rot
+    // MARK: Corruption
 
-    /// One row of one state changes while its node is down. Only one state of a group at a time: what more than half of
-    /// them say is taken for right.
+    /// Corrupts one row of a state while its node is down. Only one state per group at a time, because the majority is
+    /// taken to be right.
     func rot(_ host: SimulatedHost) {
         guard host.isUp, self.mayDamage else { return }
         host.rots = true
@@ -75,13 +75,13 @@ extension NodeWorld {
         self.count(.rottenRow)
     }
 
-    /// Of three, one that is lost and one that is damaged leave no majority to say whose state is right.
+    /// With three nodes, one lost and one damaged leave no majority to decide whose state is right.
     var mayDamage: Bool {
         self.options.founders > 1 && self.operators.failing == nil && !self.hosts.contains(where: \.isGone)
             && !self.isAnyDamaged
     }
 
-    /// While a state is wrong, known or not, the others are needed to say so: nobody may take one of them away.
+    /// While any state is corrupted, detected or not, the other nodes are needed to outvote it, so none may be removed.
     var isAnyDamaged: Bool { self.isAnyDamaged(except: nil) }
 
     func isAnyDamaged(except ignored: SimulatedHost?) -> Bool {
@@ -92,8 +92,8 @@ extension NodeWorld {
         }
     }
 
-    /// Whether every member of a group can get all that it lacks from a log: one that needs a snapshot has no state
-    /// that would count against a wrong one.
+    /// Whether every member of a group can catch up from a log. One that needs a snapshot cannot help to outvote a
+    /// corrupted state.
     private func isEveryMemberClose(in group: HostedGroup) -> Bool {
         let members = group.replica.configuration.allMembers
         let first = self.hosts.compactMap { try? $0.group(group.number)?.reader.status().firstIndex }.max()
@@ -109,14 +109,14 @@ extension NodeWorld {
         return self.hosts.first { $0.repairs > 0 && !$0.isGone }
     }
 
-    /// Rows change while the node runs, whatever it is, as by a fault of its memory while it applies something. So what
-    /// is kept of the rows fits to them.
+    /// Corrupts rows while the node runs, in any role, as a memory fault during applying would. The digest then matches
+    /// the rows.
     func makeWrong(_ host: SimulatedHost, by fault: FaultKind, attemptsLeft: Int = 40) {
         guard attemptsLeft > 0, !self.isHealing else { return }
         let place = self.random.next(below: 1_000)
         var isDone = false
         if let group = self.groupToSpoil(on: host) {
-            // Whether a commit counts whose sync fails is known after the next start: the scan finds out.
+            // If the commit's sync fails, only the scan after the next start shows whether it took effect.
             host.isWrong(group.number)
             self.attempt(on: host) { isDone = try group.spoil(place: place, addsRows: fault == .strayRows) }
             guard host.isUp else { return }
@@ -126,7 +126,7 @@ extension NodeWorld {
         self.plan(after: 50) { [unowned self] in self.makeWrong(host, by: fault, attemptsLeft: attemptsLeft - 1) }
     }
 
-    /// Nil as long as nothing may, or can, go wrong with the state of instances.
+    /// The instance group, if its state can safely be corrupted now.
     private func groupToSpoil(on host: SimulatedHost) -> HostedGroup? {
         guard host.isUp, self.mayDamage, host.pausedUntil <= self.now, !self.isHung(host), !host.isDiskFull,
             let group = host.group(EngineGroups.instances), !group.replica.isAlone,
@@ -135,8 +135,8 @@ extension NodeWorld {
         return group
     }
 
-    /// A copy for another node, with the event stream as it is; nil when none can be made now, or when making it shows
-    /// that the state is rotten.
+    /// A copy for another node, with the current event stream; nil if none can be made now, or if copying detects
+    /// corruption.
     func copyState(of group: HostedGroup) -> SimulatedSnapshot? {
         do {
             return try group.copyState()
@@ -153,7 +153,7 @@ extension NodeWorld {
 
     // MARK: Repair
 
-    /// Begins to look for another member's state. What is under way for an earlier damage is void.
+    /// Starts looking for another member's state, abandoning any earlier attempt.
     func beginReplacement(_ repair: StateRepair, _ group: HostedGroup) {
         group.fetched = nil
         group.replacement = StateReplacement(repair, for: group.host.id, timing: Self.replacementTiming)
@@ -182,7 +182,7 @@ extension NodeWorld {
         }
     }
 
-    /// Plans what is void as soon as the replica needs yet another state.
+    /// Schedules an action that is dropped if a newer replacement has started.
     private func planReplacement(of group: HostedGroup, after delay: Int, _ body: @escaping (HostedGroup) -> Void) {
         let number = group.replacements
         self.plan(on: group.host, after: delay) { [unowned group] in
@@ -200,7 +200,7 @@ extension NodeWorld {
         }
     }
 
-    /// Asks another node. One that has ended refuses the connection; one that is paused or out of reach is silent.
+    /// Asks another node. One that has crashed refuses the connection; one that is paused or out of reach is silent.
     private func ask(_ node: NodeID, for wish: StateRequest, timeout: Int, _ group: HostedGroup) {
         let (host, other) = (group.host, self.host(node))
         self.planReplacement(of: group, after: 2 * self.draw(self.options.latency)) { [unowned self] group in
@@ -239,7 +239,7 @@ extension NodeWorld {
         }
     }
 
-    /// Puts the fetched state in the place of the damaged one.
+    /// Replaces the damaged state with the fetched one.
     func installFetched(_ host: SimulatedHost, _ group: HostedGroup) throws -> HostInput {
         guard let item = group.fetched else { return .stateRefused(isDamaged: false) }
         do {
@@ -256,7 +256,7 @@ extension NodeWorld {
         } catch let error as RaftLogError where error.code == .diskFull && host.isDiskFull {
             return .stateRefused(isDamaged: false)
         } catch let error as StateStoreError where error.code == .invalidSnapshot {
-            // Its sender has a rotten state, too, and does not know it yet.
+            // The sender's state is corrupted too, and it does not know yet.
             return .stateRefused(isDamaged: true)
         }
     }

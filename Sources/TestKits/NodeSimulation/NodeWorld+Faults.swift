@@ -6,7 +6,7 @@ import SimulatedDisk
 import Simulation
 import StateStore
 
-/// What goes wrong, and what operators do meanwhile.
+/// Fault injection and operator actions.
 extension NodeWorld {
     func planFault() {
         self.plan(after: 1 + self.random.next(below: 2 * self.options.faultInterval)) { [unowned self] in
@@ -69,7 +69,7 @@ extension NodeWorld {
         }
     }
 
-    /// The power also goes where no process runs.
+    /// A power cut also affects a node that is down.
     func cutPower(of host: SimulatedHost) {
         guard !host.isGone else { return }
         if host.isUp { self.crash(host, as: .powerCut) } else { host.losePower(self.anyLoss()) }
@@ -119,7 +119,7 @@ extension NodeWorld {
         host.disk.heal()
     }
 
-    /// Within what a node that may lead is allowed; with the planted defect as far as somebody may set a clock.
+    /// The jump stays within the clock skew allowed for a leader, unless the `wallClockTime` bug is injected.
     private func jumpClock(_ host: SimulatedHost) {
         self.count(.clockJump)
         let bound = self.options.has(.wallClockTime) ? 20_000 : Int(NodeWorld.clockBound)
@@ -133,7 +133,7 @@ extension NodeWorld {
         host.pausedUntil = self.now + self.draw(100...4_000)
     }
 
-    /// An operator asks the node that is to lead, or the one that leads, as far as they answer.
+    /// An operator requests a leadership transfer at the target or the current leader, whichever responds.
     private func transferSomewhere() {
         let group = self.groupNumbers[self.random.next(below: self.groupNumbers.count)]
         guard let leader = self.leaderHost(group) else { return }
@@ -156,7 +156,7 @@ extension NodeWorld {
         }
     }
 
-    /// The files of others leave so little space that the node, once it has looked, neither leads nor takes commands.
+    /// Other files leave so little disk space that the node, once it notices, neither leads nor accepts commands.
     private func crowdDisk(_ host: SimulatedHost) {
         guard host.isUp, host.pausedUntil <= self.now else { return }
         self.count(.mayNotLead)
@@ -164,7 +164,7 @@ extension NodeWorld {
         self.plan(on: host, after: self.draw(500...3_000)) { host.isCrowded = false }
     }
 
-    /// The end of all faults.
+    /// Ends all faults.
     func healAll() {
         self.cuts = []
         for host in self.hosts where !host.isGone {
@@ -172,7 +172,7 @@ extension NodeWorld {
                 self.start(host)
                 continue
             }
-            // An end that was about to come comes now, so that none is left.
+            // A scheduled power cut or kill happens now, so that none is pending.
             if host.disk.isEnding {
                 self.crash(host, as: host.disk.ending == .kill ? .killAtWrite : .crashAtWrite)
                 continue

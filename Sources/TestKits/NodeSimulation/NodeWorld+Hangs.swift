@@ -6,19 +6,19 @@ import SimulatedDisk
 import Simulation
 import StateStore
 
-/// Disks that hang: the thread of a group waits in a sync that does not return. What arrives for it waits, too; its
-/// callers are told in time all the same, and another node leads.
+/// Hung disks: a group's thread blocks in a sync that does not return, and its inputs queue up. Callers must still get
+/// a response by their deadline, and another node must take over.
 extension NodeWorld {
-    /// Of an election time each is several.
+    /// Each value is several election timeouts.
     private static let hangTime = 1_500...8_000
 
     func isHung(_ host: SimulatedHost) -> Bool { host.hungUntil > self.now }
 
-    /// Whether a group's thread takes nothing now: its disk hangs, or it is at something that takes long.
+    /// Whether a group's thread is blocked by a hung disk or a slow operation.
     func isHeldUp(_ group: HostedGroup) -> Bool { group.heldUpUntil > self.now }
 
-    /// When the actions of a step are carried out, by the node's clock. If more is to follow, a tick may be due by
-    /// then: what is left comes in another turn, along with what has arrived meanwhile.
+    /// The node's time after a step's actions. If work remains, a tick may be due by then, and the rest runs in another
+    /// turn together with the inputs that arrived meanwhile.
     func endOfStep(of group: HostedGroup) -> WallTime {
         let now = group.host.localTime(self.now)
         guard group.core.hasWorkLeft, self.chance(10) else { return now }
@@ -37,7 +37,7 @@ extension NodeWorld {
         self.plan(on: host, after: length) { [unowned self] in self.endHang(host) }
     }
 
-    /// The sync returns, and the threads see what has come meanwhile.
+    /// The sync returns, and the threads process their queued inputs.
     func endHang(_ host: SimulatedHost) {
         guard host.isUp, host.hungUntil > 0 else { return }
         host.hungUntil = 0
@@ -46,14 +46,14 @@ extension NodeWorld {
                 other.group(group.number).map { $0.isLeader && $0.replica.term > group.replica.term } ?? false
             }
             if group.isLeader, isOutlived { self.count(.hangOutlived) }
-            // The sync was work, and no pause.
+            // The sync counts as work, not as a pause.
             group.core.rested(time: host.localTime(self.now))
             self.step(host, group, [])
         }
     }
 }
 
-/// Commands that end whoever executes them.
+/// Commands that crash the process that executes them.
 extension NodeWorld {
     func watchTraps(_ group: HostedGroup, on host: SimulatedHost) {
         guard group.number != EngineGroups.cluster else { return }
@@ -64,13 +64,13 @@ extension NodeWorld {
                 (try? group.state.timer(Key(mark.id))) != nil,
                 (try? group.state.quarantine(subject: QuarantineSubject.text(ofInstance: instance))) == nil
             else { return false }
-            // Nothing that is done from here on leaves a trace.
+            // Nothing reaches the disk from here on.
             host.disk.killProcess(after: 0)
             return true
         }
     }
 
-    /// Writes down what has ended a process, if something did.
+    /// Records the command that crashed a process, if one did.
     func noteTrap(of host: SimulatedHost) -> Bool {
         guard
             let (group, mark) = host.groups.lazy.compactMap({ group in
@@ -91,9 +91,9 @@ extension NodeWorld {
     }
 }
 
-/// Notes what a process dies of.
+/// Records which command crashes a process.
 final class TrapMarker: ExecutionMarker {
-    /// Whether executing this ends the process.
+    /// Whether executing this crashes the process.
     var isTrap: (ExecutionMark) -> Bool = { _ in false }
     private(set) var trapped: ExecutionMark?
 

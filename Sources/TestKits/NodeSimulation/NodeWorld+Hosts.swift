@@ -9,9 +9,9 @@ import SimulatedDisk
 import Simulation
 import StateStore
 
-/// What the driver of a node does: hands inputs to replicas and carries out their actions, one thing after the other.
+/// A node's driver: passes inputs to replicas and performs their actions, sequentially.
 extension NodeWorld {
-    // MARK: Life
+    // MARK: Lifecycle
 
     func start(_ host: SimulatedHost) {
         guard !host.isUp, !host.isGone, host.id != self.heldDown else { return }
@@ -43,7 +43,7 @@ extension NodeWorld {
             let blamed = allBlamed.filter { $0.group == group.number }.map(\.input)
             self.step(host, group, blamed)
             guard host.isUp else { return }
-            // It ends again before it can have anything quarantined.
+            // It crashes again before anything can be quarantined.
             if !blamed.isEmpty, self.chance(400) {
                 self.plan(on: host, after: self.draw(1...120)) { [unowned self] in self.crash(host, as: .crash) }
             }
@@ -66,7 +66,7 @@ extension NodeWorld {
         }
     }
 
-    /// Ends a node by a power cut, or only its process, and plans its next start.
+    /// Cuts a node's power or kills its process, and schedules its restart.
     func crash(_ host: SimulatedHost, as fault: FaultKind) {
         guard host.isUp || self.end(of: host.disk) != nil else { return }
         let fault = self.noteTrap(of: host) ? .trap : fault
@@ -82,24 +82,25 @@ extension NodeWorld {
         let rest = self.isHealing ? 100 : 100 + self.random.next(below: 3_000)
         self.plan(after: rest) { [unowned self] in self.start(host) }
         guard fault == .killAtWrite || fault == .syncFailure, self.chance(500) else { return }
-        // What a process left in the cache is put to the test soon after the next one has begun to rely on it.
+        // Cut the power soon after the next process has started to rely on what this one left in the page cache.
         self.plan(after: rest + self.draw(1...400)) { [unowned self] in
             if !self.isHealing { self.cutPower(of: host) }
         }
     }
 
-    /// What a power cut takes of the changes that were not synced.
+    /// A random loss of unsynced changes.
     func anyLoss() -> DiskImage.Loss {
         [.losesAll, .losesNothing, .random(seed: self.random.next())][self.random.next(below: 3)]
     }
 
-    /// Why nothing more can be done on a disk, if so: its end, or a sync that failed, after which a process must end.
+    /// The fault that has made a disk unusable, if any: a power cut, a kill, or a failed sync, after which a process
+    /// must exit.
     private func end(of disk: SimulatedDisk) -> FaultKind? {
         if disk.isOff { return disk.ending == .kill ? .killAtWrite : .crashAtWrite }
         return disk.hasFailedSync ? .syncFailure : nil
     }
 
-    /// Ends a node for good.
+    /// Stops a node permanently.
     func end(_ host: SimulatedHost) {
         guard host.isUp else { return }
         host.crash(.losesNothing)
@@ -107,7 +108,7 @@ extension NodeWorld {
         self.noticeDeath(of: host, wasLeading: true)
     }
 
-    /// Refused connections tell the others.
+    /// The other nodes notice through refused connections.
     private func noticeDeath(of host: SimulatedHost, wasLeading: Bool) {
         guard wasLeading, self.random.next(below: 2) == 0 else { return }
         for other in self.hosts where other.isUp && other !== host {
@@ -118,7 +119,7 @@ extension NodeWorld {
         }
     }
 
-    /// What other threads of a node do now and then: copy the event stream, look for damage, archive.
+    /// A node's periodic background work: copying the event stream, scanning for damage, archiving.
     private func planUpkeep(_ host: SimulatedHost) {
         self.plan(on: host, after: self.draw(self.options.upkeepInterval / 2...self.options.upkeepInterval)) {
             [unowned self] in
@@ -141,7 +142,7 @@ extension NodeWorld {
         }
     }
 
-    /// What ended lately goes from memory to the history, which takes a while.
+    /// Moves recently ended rows from memory to the history, with a delay.
     private func moveEnded(_ group: HostedGroup, on host: SimulatedHost) throws {
         let limit = self.random.next(below: 8)
         guard group.replica.damage == nil,
@@ -155,7 +156,7 @@ extension NodeWorld {
 
     // MARK: Steps
 
-    /// Does something on a node. A failure is a power cut if the power is off, and otherwise a fault of ours.
+    /// Runs work on a node. An error that no injected fault explains is a violation.
     func attempt(on host: SimulatedHost, _ body: () throws -> Void) {
         guard host.isUp else { return }
         do {
@@ -173,7 +174,7 @@ extension NodeWorld {
         }
     }
 
-    /// Gives inputs to a replica and does what it says. While the group's thread is held up they wait.
+    /// Gives inputs to a replica and performs its actions. They are queued while the group's thread is blocked.
     func step(_ host: SimulatedHost, _ group: HostedGroup, _ inputs: [ReplicaInput]) {
         guard !self.isHeldUp(group) else {
             for input in inputs { group.put(input) }
@@ -183,7 +184,7 @@ extension NodeWorld {
         self.attempt(on: host) { try self.takeTurn(host, group, all.map { .replica($0) }) }
     }
 
-    /// As `step`, for what only the host of the replica is told.
+    /// Like `step`, for inputs to the replica's host.
     func tell(_ host: SimulatedHost, _ group: HostedGroup, _ input: HostInput) {
         guard self.isHeldUp(group) else { return self.attempt(on: host) { try self.takeTurn(host, group, [input]) } }
         self.plan(on: host, after: group.heldUpUntil - self.now) { [unowned self, unowned group] in
@@ -201,9 +202,9 @@ extension NodeWorld {
             host.isStepping = true
             let actions = try group.core.step(inputs, time: host.localTime(self.now))
             host.isStepping = false
-            // What a step decided that met the lack of power never left the node.
+            // If the power failed during a step, its actions never left the node.
             if host.disk.isOff { throw SimulatedHostError.powerIsOff }
-            // The process ends for the sync that failed; that its log cannot be read any more comes of that.
+            // The process exits because of the failed sync; the unreadable log is only a consequence.
             if host.disk.hasFailedSync, group.replica.fault != nil { throw SimulatedHostError.syncFailed }
             if self.operators.failing === host, group.replica.fault != nil { throw SimulatedHostError.logIsDamaged }
             self.checkers[group.number]?.stepped(group, on: host.id)
@@ -225,7 +226,7 @@ extension NodeWorld {
         self.planWake(host, group)
     }
 
-    /// Whoever waits for a leader is told of it.
+    /// Tells waiting requests about a change of leader or membership.
     private func tellOfLeader(_ host: SimulatedHost, _ group: HostedGroup) {
         let now = (leader: group.replica.leader, members: group.replica.latestMembership.configuration)
         guard now != group.seen else { return }
@@ -239,7 +240,7 @@ extension NodeWorld {
         if let planned = group.wake, planned <= moment { return }
         group.wake = moment
         self.plan(on: host, after: Int(wait)) { [unowned self, unowned group] in
-            // An earlier one may have taken its place.
+            // An earlier wake-up may have replaced it.
             guard group.wake == moment || (group.wake ?? .max) <= self.now else { return }
             group.wake = nil
             self.step(host, group, [])
@@ -299,11 +300,11 @@ extension NodeWorld {
         }
     }
 
-    /// Another thread writes what is being saved, which takes its time.
+    /// Another thread writes the save, with a delay.
     private func planSave(_ host: SimulatedHost, _ group: HostedGroup) {
         guard let saving = group.state.saving else { return }
         self.plan(on: host, after: max(self.draw(0...40), host.hungUntil - self.now)) { [unowned self, unowned group] in
-            // Whether it went well is found by whoever ends it, perhaps when there is space again.
+            // The thread that completes the save learns its result, perhaps only after space is free again.
             saving.run()
             group.hasSavedOnFullDisk = host.isDiskFull
             self.step(host, group, [.saved])
@@ -326,7 +327,7 @@ extension NodeWorld {
     // MARK: The log
 
     private func planDisk(_ host: SimulatedHost, _ group: HostedGroup) {
-        // What waited while another piece was written often goes along.
+        // A write that was queued during the previous one often follows without delay.
         let isFollowing = group.lastWrite == self.now && self.random.next(below: 4) > 0
         let delay = isFollowing ? 0 : self.draw(self.options.diskLatency)
         self.plan(on: host, after: max(delay, host.stalledUntil - self.now, group.heldUpUntil - self.now)) {
@@ -337,7 +338,7 @@ extension NodeWorld {
                 let result = try self.write(work, host, group)
                 group.work = nil
                 group.lastWrite = self.now
-                // The word of it may take its time; new work may come meanwhile.
+                // The acknowledgement may be delayed, and new work may arrive meanwhile.
                 try self.takeTurn(host, group, [result])
             }
         }
@@ -378,11 +379,11 @@ extension NodeWorld {
         return .installed(installed.state)
     }
 
-    /// How far those are who need the log of a group.
+    /// The progress of everything that still needs a group's log.
     private func survey(_ group: HostedGroup) throws -> LogSurvey {
         try self.copyStream(group, through: group.replica.appliedIndex)
         let status = try group.reader.status()
-        // Nobody may come to need a snapshot before a state that is wrong was found (`isEveryMemberClose`).
+        // No member may need a snapshot before a corrupted state is detected (`isEveryMemberClose`).
         let mayCut = !self.hosts.contains { $0.wrong.contains(group.number) }
         let burden = try group.host.log?.burden(of: group.number, maxBytes: LogSurvey.tailBytes)
         let held = group.departure.heldIndex(now: group.host.localTime(self.now))

@@ -7,16 +7,16 @@ import ReplicaCore
 import Simulation
 import StateStore
 
-/// The network between nodes, and snapshots on their way.
+/// The network between nodes, and snapshot transfers.
 extension NodeWorld {
-    /// How long the files of a snapshot may travel.
+    /// The duration of a snapshot transfer.
     private static let transferTime = 5...400
-    /// How long it takes to make a snapshot, beside waiting for the event stream.
+    /// How long it takes to create a snapshot, not counting the wait for the event stream.
     private static let makingTime = 5...300
 
     func isCut(_ from: NodeID, _ to: NodeID) -> Bool { self.cuts.contains(Link(from: from, to: to)) }
 
-    /// Sends a message of the consensus, which may be lost, late, doubled, or overtaken.
+    /// Sends a Raft message, which may be lost, delayed, duplicated or reordered.
     func send(_ message: RaftMessage) {
         self.count(\.messages)
         if self.chance(self.lossChance) || self.isCut(message.from, message.to) {
@@ -58,9 +58,9 @@ extension NodeWorld {
         }
     }
 
-    /// Something that travels over a connection of its own: late or lost as a whole.
+    /// Sends something over its own connection, so it is delayed or lost as a whole.
     ///
-    /// - Parameter lost: called when it does not arrive.
+    /// - Parameter lost: called if it does not arrive.
     func carry(from: NodeID, to: NodeID, lost: @escaping () -> Void = {}, _ body: @escaping () -> Void) {
         if from == to {
             self.plan(after: 0, body)
@@ -77,7 +77,7 @@ extension NodeWorld {
 
     // MARK: Snapshots
 
-    /// Brings the event stream as far as the state.
+    /// Lets the event stream catch up with the state.
     ///
     /// - Returns: false when the log cannot be read now.
     func hasWholeStream(_ group: HostedGroup) -> Bool {
@@ -85,7 +85,7 @@ extension NodeWorld {
         return (try? self.copyStream(group, through: group.state.position.appliedIndex)) != nil
     }
 
-    /// What is offered to somebody who needs the state as of this entry or a later one; nil while it is being made.
+    /// The snapshot to offer to a member that needs at least this entry; nil while it is being created.
     func snapshot(of group: HostedGroup, atLeast index: LogIndex) -> Snapshot? {
         let action = group.departure.asked(
             atLeast: index,
@@ -100,7 +100,7 @@ extension NodeWorld {
         return nil
     }
 
-    /// Copies the state, as a thread of its own does beside the group's.
+    /// Copies the state, as a separate thread would.
     private func make(_ number: UInt64, of group: HostedGroup) {
         let host = group.host
         guard !self.isHung(host) else {
@@ -108,7 +108,7 @@ extension NodeWorld {
                 self.make(number, of: group)
             }
         }
-        // One that is wrong and does not know it might make a majority of wrong ones: no cluster is safe from that.
+        // Sending an undetected corrupted state could make a corrupted majority, which no cluster survives.
         guard !group.isWrong, var item = self.copyState(of: group), item.manifest.position.appliedIndex > 0 else {
             group.departure.failed(number: number)
             return
@@ -119,7 +119,7 @@ extension NodeWorld {
         self.finish(item, number, of: group)
     }
 
-    /// A snapshot waits until the event stream that comes along is as far as the copied state.
+    /// A snapshot waits until its event stream has caught up with the copied state.
     private func finish(_ copy: SimulatedSnapshot, _ number: UInt64, of group: HostedGroup) {
         let host = group.host
         self.plan(on: host, after: self.draw(Self.makingTime)) { [unowned self, unowned group] in
@@ -202,7 +202,7 @@ extension NodeWorld {
         }
     }
 
-    /// Whoever has got a snapshot goes on with what comes after it: the sender must still have that.
+    /// Checks that the sender of a snapshot still has the entries that follow it.
     private func checkHeld(_ message: RaftMessage, _ group: HostedGroup) {
         // Another leader may have offered a later one.
         guard group.lastOffer?.body == message.body, case .snapshot(let snapshot) = message.body,

@@ -9,20 +9,20 @@ import Simulation
 import StateStore
 
 extension FaultKind {
-    /// A bit of a log is not what was written.
+    /// A bit of a log is flipped.
     static let logFlip = Self("log-flip")
-    /// It was met or found; not a fault, but counted like one.
+    /// The flip was detected; not a fault, but counted like one.
     static let logFlipFound = Self("log-flip-found")
     /// A state that could not be opened was replaced by another member's.
     static let stateReset = Self("state-reset")
 }
 
-/// Bits that flip in the files of states: found by the sums of pages, when a page is read or by the scan, before
-/// anybody is told what it says.
+/// Bit flips in state files. Page checksums must detect them, on a read or in the scan, before any client sees the
+/// data.
 extension NodeWorld {
     private static let resetTime = 100...500
 
-    /// A bit flips while the node runs, whatever it is.
+    /// Flips a bit while the node runs, in any role.
     func flipBit(_ host: SimulatedHost) {
         let place = self.random.next()
         guard host.isUp, self.mayDamage, let group = host.group(EngineGroups.instances), !group.replica.isAlone,
@@ -32,12 +32,12 @@ extension NodeWorld {
         self.count(.bitFlip)
     }
 
-    /// Whether a failure is what a flipped bit leads to.
+    /// Whether an error is explained by a flipped bit.
     func isFlip(_ error: any Error, on host: SimulatedHost) -> Bool {
         host.isFlipped && (error as? any StorageFailure)?.isDamage ?? false
     }
 
-    /// A page that somebody needed is damaged. A replica that was at work ends with its process.
+    /// A read hit a damaged page. If the replica was in a step, its process exits.
     func foundFlip(_ error: any Error, on host: SimulatedHost) {
         if host.isStepping { return self.crash(host, as: .crash) }
         host.rotten.insert(EngineGroups.instances)
@@ -46,7 +46,7 @@ extension NodeWorld {
         }
     }
 
-    /// What the scan finds in the pages of a state. Where no bit was flipped there is nothing to be found.
+    /// The damage that the scan finds in a state's pages. Skipped unless a bit was flipped.
     func damagedPage(of group: HostedGroup) throws -> String? {
         guard group.host.isFlipped, group.number == EngineGroups.instances, !self.options.has(.pageSumsSkipped)
         else { return nil }
@@ -64,7 +64,8 @@ extension NodeWorld {
 
     // MARK: Logs
 
-    /// Looks at the files of a log, where one may be damaged. Nobody can give back what a node has promised.
+    /// Scans a log that may be damaged. Unlike a state, a log's votes and acknowledgements cannot be restored from
+    /// others.
     func scanLog(_ host: SimulatedHost) {
         guard self.operators.failing === host, let found = try? host.log?.inspect(pause: { _ in }) else { return }
         if found.isEmpty {
@@ -76,7 +77,7 @@ extension NodeWorld {
 
     // MARK: States that cannot be opened
 
-    /// The node does not start with its own state: it gets another member's first.
+    /// The node cannot open its state, and gets another member's before it starts.
     func resetLater(_ host: SimulatedHost) {
         if host.isUp { host.endProcess(dropsCleanPages: false) }
         self.plan(after: self.draw(Self.resetTime)) { [unowned self] in self.reset(host) }
@@ -102,9 +103,9 @@ extension NodeWorld {
 
     // MARK: The end
 
-    /// What was changed behind everybody's back was found, or is there no more.
+    /// Checks that all injected damage was detected or is gone.
     func checkPages() {
-        // One that was removed has nobody to get another state from, and nobody looks at it any more.
+        // A removed node has nobody to get a state from, and is no longer used.
         let members = self.newestLeader(of: EngineGroups.instances)?.replica.configuration.allMembers ?? []
         for host in self.hosts where host.wasEverFlipped && !host.isGone && members.contains(host.id) {
             guard let group = host.group(EngineGroups.instances), group.replica.damage == nil else { continue }

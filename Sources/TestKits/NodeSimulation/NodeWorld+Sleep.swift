@@ -3,12 +3,12 @@ import RaftCore
 import ReplicaCore
 import Simulation
 
-/// Where there are several groups of instances they sleep, and nodes watch each other for them.
+/// With several instance groups, idle ones sleep and the nodes monitor each other instead.
 extension NodeWorld {
     func beginPresence(_ host: SimulatedHost) {
         guard self.options.sleep != nil, !self.options.isAlone else { return }
         host.presence = NodePresence(tick: Int64(self.options.tickTime))
-        // Its connections are new ones. Across a cut it is missed by its silence alone.
+        // Its connections are new. Across a cut link, only its silence is noticed.
         for other in self.hosts where other !== host && other.isUp && !self.isCut(host.id, other.id) {
             self.plan(on: other, after: 0) { [unowned self] in
                 self.tellGroups(other.presence?.disconnected(host.id) ?? [], of: other)
@@ -35,7 +35,7 @@ extension NodeWorld {
         }
     }
 
-    /// Has the replica of a node woken, past the thread of this node's own.
+    /// Wakes another node's replica, bypassing the thread of this node's own.
     func wake(_ number: GroupID, at node: NodeID, from host: SimulatedHost) {
         let target = self.host(node)
         self.bring(from: host.id, to: target) { [unowned self] in

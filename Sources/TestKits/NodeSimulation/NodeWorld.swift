@@ -9,11 +9,11 @@ import SimulatedDisk
 import Simulation
 import StateStore
 
-/// A seeded, single-threaded world in which whole nodes run: the production log, state, replica and engine on disks
-/// that lose power, with a network, clocks, clients and workers that misbehave.
+/// A deterministic, single-threaded simulation of whole nodes: the production log, state, replica and engine on disks
+/// that lose power, with a faulty network, clocks, clients and workers.
 ///
-/// Everything that happens is planned for a time; the order and all chances come from the seed, so the same seed gives
-/// the same run on every machine.
+/// Everything is a timed event. Event order and all randomness come from the seed, so the same seed gives the same run
+/// on every machine.
 final class NodeWorld: SimulatedWorld {
     /// True time at the start of a run.
     static let epoch: WallTime = 1_800_000_000_000
@@ -31,12 +31,12 @@ final class NodeWorld: SimulatedWorld {
     private(set) var hosts: [SimulatedHost] = []
     private(set) var checkers: [GroupID: GroupChecker] = [:]
     var now = 0
-    /// Links over which nothing passes, one per direction.
+    /// The cut links, one per direction.
     var cuts: Set<Link> = []
     private(set) var isHealing = false
-    /// A node that a check has ended. A restart that was planned after an earlier crash must not bring it back.
+    /// A node that a check has stopped. A restart scheduled after an earlier crash must not bring it back.
     var heldDown: NodeID?
-    /// When a member with a wrong state last said something of it, which may take its time on its way.
+    /// When a member with a corrupted state last sent a report about it, which may still be in flight.
     var lastWrongReport = -NodeWorld.reportTime
     static let reportTime = 20_000
     /// Faults tried so far.
@@ -80,20 +80,20 @@ final class NodeWorld: SimulatedWorld {
     /// Without those that the operator has not asked for yet.
     var presentGroups: [GroupID] { self.options.groupNumbers(through: self.growth.wanted) }
 
-    /// Of the groups that keep instances, in their order.
+    /// The checkers of the instance groups, in order.
     var instanceCheckers: [GroupChecker] {
         self.groupNumbers.filter { $0 != EngineGroups.cluster }.compactMap { self.checkers[$0] }
     }
 
-    /// Of the group that has the instance with this name of a client's.
+    /// The checker of the group that has the instance with this business ID.
     func checker(ofInstance name: String) -> GroupChecker? {
         self.instanceCheckers.first { $0.events.instanceByBusinessID[name] != nil }
     }
 
-    /// Of the group that keeps what has this key.
+    /// The checker of the group that owns this key.
     func checker(of key: Key) -> GroupChecker? { self.checkers[key.group ?? EngineGroups.instances] }
 
-    /// Runs a phase with faults and one without, in which everything must come to rest.
+    /// Runs a phase with faults and one without, in which everything must settle.
     static func run(_ options: NodeSimulationOptions) -> ScenarioReport {
         let world = NodeWorld(options)
         world.runFaultyPhase()
@@ -150,7 +150,7 @@ final class NodeWorld: SimulatedWorld {
         return self.growth.isDone && self.slots.isAtRest
     }
 
-    /// Who leads a group; of several who think so, the one of the newest term.
+    /// A group's leader; if several nodes think that they lead, the one with the newest term.
     func newestLeader(of number: GroupID) -> HostedGroup? {
         self.hosts.compactMap { $0.group(number) }.filter(\.isLeader)
             .max { $0.replica.term < $1.replica.term }
@@ -164,7 +164,7 @@ final class NodeWorld: SimulatedWorld {
             self.report.elections += checker.elections
             self.report.committed += Int(checker.highestCommit.rawValue)
         }
-        // What is planned holds the world, and the world what is planned.
+        // Breaks the reference cycle between the world and its scheduled events.
         self.queue = EventQueue()
         for host in self.hosts { host.crash(.losesNothing) }
         self.gateway.clear()
@@ -190,10 +190,10 @@ final class NodeWorld: SimulatedWorld {
 
     // MARK: Events
 
-    /// Plans something for later.
+    /// Schedules an action.
     func plan(after delay: Int, _ body: @escaping () -> Void) { self.queue.plan(body, at: self.now + max(0, delay)) }
 
-    /// Plans something that a node does: void when the node has ended before, put off while it is paused.
+    /// Schedules an action on a node. It is dropped if the node stops first, and postponed while it is paused.
     func plan(on host: SimulatedHost, after delay: Int, _ body: @escaping () -> Void) {
         let life = host.life
         self.plan(after: delay) { [unowned self] in
@@ -230,7 +230,7 @@ final class NodeWorld: SimulatedWorld {
     func count(_ fault: FaultKind) { self.report.count(fault) }
     func count(_ path: WritableKeyPath<ScenarioReport, Int>) { self.report[keyPath: path] += 1 }
 
-    // MARK: Chances
+    // MARK: Randomness
 
     func draw(_ range: ClosedRange<Int>) -> Int { range.lowerBound + self.random.next(below: range.count) }
 
@@ -246,7 +246,7 @@ final class NodeWorld: SimulatedWorld {
 
     func host(_ id: NodeID) -> SimulatedHost { self.hosts[Int(id.rawValue) - 1] }
 
-    /// A node that is there, up or down.
+    /// A random node that has not been removed, whether up or down.
     func anyHost() -> SimulatedHost {
         let present = self.hosts.filter { !$0.isGone }
         return present[self.random.next(below: present.count)]

@@ -8,16 +8,16 @@ import Simulation
 import StateStore
 import TestCatalogue
 
-/// Clients and workers, with what they remember: the oracle of what was promised to them.
+/// Clients and workers. They record their acknowledgements, which serve as the test oracle.
 final class SimulatedClients {
     unowned let world: NodeWorld
     private(set) var registers: SimulatedRegisters
     private var workers: SimulatedWorkers
     private let endless: SimulatedEndless
     private(set) var isDeployed = false
-    /// Commands whose outcome somebody still wants to know.
+    /// Commands whose outcome is still awaited.
     private(set) var pending = 0
-    /// What creations were answered with, by the client's own name for each.
+    /// The keys of the created instances, by business ID.
     private var created: [String: Key] = [:]
     /// Names of instances that wait for a message.
     private var correlationKeys: [String] = []
@@ -32,7 +32,7 @@ final class SimulatedClients {
 
     private var events: EventModel? { self.world.checkers[EngineGroups.instances]?.events }
 
-    /// Whether a timer that repeats has occurrences left, which cannot be counted before they have come.
+    /// Whether a repeating timer still has occurrences left.
     private var isTimerRepeating: Bool {
         self.world.options.timerOccurrences > 1 && self.world.instanceCheckers.contains { $0.events.startTimers > 0 }
     }
@@ -74,9 +74,9 @@ final class SimulatedClients {
         return up.isEmpty ? self.world.anyHost() : up[self.world.random.next(below: up.count)]
     }
 
-    /// Sends a command again and again, always under the same key, until something is known or the client gives up.
+    /// Retries a command with the same idempotency key until the outcome is known or the client gives up.
     ///
-    /// - Parameter patience: chance in thousandths to go on after an unknown outcome.
+    /// - Parameter patience: the chance in thousandths of retrying after an unknown outcome.
     func insist(
         _ command: Command,
         key: String,
@@ -139,8 +139,8 @@ final class SimulatedClients {
         }
     }
 
-    /// Deploys version after version of a process that nobody starts, and repeats one of the earlier deployments under
-    /// its key: it must come to what it came to the first time.
+    /// Deploys successive versions of an unused process, and repeats an earlier deployment with its idempotency key,
+    /// which must return the original result.
     private func redeploy(round: Int, earlier: [Answer.Deployment]) {
         guard !self.world.isHealing else { return }
         let command = Command.deploy(
@@ -229,7 +229,7 @@ final class SimulatedClients {
 
     private func create(_ model: SimulatedModels, name: String, _ done: @escaping (Key) -> Void) {
         guard !self.world.isHealing else { return }
-        // What surely ends by itself or by workers is waited for now and then.
+        // Sometimes await the result of an instance that is sure to end.
         let isAwaited = [.single, .parallel, .timer].contains(model) && self.world.random.next(below: 2) == 0
         let command = Command.createInstance(
             .init(
@@ -255,7 +255,7 @@ final class SimulatedClients {
             case .refused, .unknown: break
             }
         }
-        // Without a name nobody can ask again.
+        // Without an idempotency key it cannot be retried.
         if self.world.options.instanceGroups > 1, name.hasPrefix("b"), self.world.random.next(below: 4) > 0 {
             self.once(command, noteOutcome)
         } else {
@@ -270,7 +270,7 @@ final class SimulatedClients {
         }
     }
 
-    /// An awaited result says how the instance ended, whoever led meanwhile.
+    /// An awaited result must have the instance's variables, even after a change of leader.
     private func checkResult(_ answer: Answer.InstanceCreated, of name: String) {
         let value = answer.variables?.entries.first { $0.name == "key" }?.value
         guard value == Array("\"\(name)\"".utf8) else {
@@ -330,7 +330,7 @@ final class SimulatedClients {
         }
     }
 
-    // MARK: What the gateway hands on
+    // MARK: Jobs from the gateway
 
     func dispatch(_ job: Key, to worker: String, until deadline: GroupTime) {
         self.workers.takeEarly(job, worker: worker, until: deadline)
@@ -338,7 +338,7 @@ final class SimulatedClients {
 
     // MARK: The end
 
-    /// What was promised must be in every state.
+    /// Checks that everything acknowledged is in every state.
     func checkAtTheEnd() {
         for name in self.created.keys.sorted() {
             guard let key = self.created[name] else { continue }
@@ -396,7 +396,7 @@ final class SimulatedClients {
     private func compare(_ events: EventModel, with group: HostedGroup, on host: SimulatedHost) throws {
         for key in events.instances.keys.sorted() {
             let state = try group.state.processInstance(key)?.state
-            // What is over may have left the state.
+            // An ended instance may have left the state.
             if state == nil, events.instances[key].map({ $0.state != .active }) ?? false { continue }
             if state != events.instances[key]?.state {
                 self.world.violation("instance \(key) is \(String(describing: state)) on \(host.id)")

@@ -1,9 +1,9 @@
 import ProcessEngine
 
-/// Instances that never end by themselves: one that is always in full swing, and one that ends whoever goes on with it.
-/// Somebody cancels them at last, whether they rest, are quarantined, or go on.
+/// Instances that never end by themselves: a busy loop, and one that crashes the process that continues it. They are
+/// cancelled at the end, whether they are throttled, quarantined or running.
 final class SimulatedEndless {
-    /// The clients' names for them.
+    /// Their business IDs.
     static let runaway = "x"
     static let trap = "y"
 
@@ -12,7 +12,7 @@ final class SimulatedEndless {
 
     init(_ world: NodeWorld) { self.world = world }
 
-    /// Each leader gives a run-away a budget, and no more: a batch may go beyond it, and so may what was not committed.
+    /// Each leader gives a runaway instance one budget. One batch and uncommitted work may exceed it.
     func watch() {
         self.world.plan(after: 500) { [unowned self] in
             let checker = self.world.checker(ofInstance: Self.runaway)
@@ -35,7 +35,7 @@ final class SimulatedEndless {
     private func cancel(_ name: String) {
         let events = self.world.checker(ofInstance: name)?.events
         guard let key = events?.instanceByBusinessID[name], events?.instances[key]?.state == .active else {
-            // It may still be on its way.
+            // Its creation may still be in flight.
             guard self.world.clients.pending > 0 else { return }
             return self.world.plan(after: 500) { [unowned self] in self.cancel(name) }
         }

@@ -11,16 +11,16 @@ import TestCatalogue
 /// What a client learns of a command.
 enum CallOutcome {
     case answered(Answer)
-    /// Surely not executed.
+    /// Definitely not executed.
     case refused
-    /// Perhaps executed; surely so if it is known which instance it created.
+    /// Possibly executed; definitely if the created instance is known.
     case unknown(instance: Key?)
 }
 
-/// The ways into the nodes. What becomes of a request is decided by `Requests`, as on every node; here is who waits,
-/// and what a node's driver does at the word of that. What travels is in `SimulatedJourneys`.
+/// The entry points of the nodes. As on a real node, `Requests` decides what happens to a request; this class tracks
+/// the callers and performs the driver's actions. Forwarding is in `SimulatedJourneys`.
 final class SimulatedGateway {
-    /// Somebody who waits for the answer of a node.
+    /// A caller that waits for a node's response.
     private enum Waiter {
         case client(Client)
         case reader(SimulatedHost, (Bool) -> Void)
@@ -43,7 +43,7 @@ final class SimulatedGateway {
         var done: (CallOutcome) -> Void
     }
 
-    /// A command on its way through several groups.
+    /// A command that may be redirected between groups.
     private struct Call {
         var command: Command
         var key: String?
@@ -56,7 +56,8 @@ final class SimulatedGateway {
     }
 
     private static let tickTime = 50
-    /// How much later than its deadline a caller may be told: a leader has a last word, and time comes in ticks.
+    /// How late after its deadline a caller may get a response, allowing for the leader's final response and tick
+    /// granularity.
     private static let lateness = 250
     /// How long an operator waits for another leader.
     private static let operatorPatience = 4_000
@@ -64,9 +65,9 @@ final class SimulatedGateway {
     unowned let world: NodeWorld
     private var waiters: [Requests.Caller: Waiter] = [:]
     private var lastCaller: Requests.Caller = 0
-    /// What replicas were given, by name.
+    /// The requests submitted to replicas, by ID.
     private var submitted: [RequestID: RequestedCommand] = [:]
-    /// Of nodes with several groups of instances.
+    /// The routers of nodes with several instance groups.
     private var routers: [NodeID: GroupRouter] = [:]
     private(set) var plants = GatewayPlants()
     private(set) lazy var journeys = SimulatedJourneys(self)
@@ -77,7 +78,7 @@ final class SimulatedGateway {
 
     /// Submits a command at a node. `done` is called once, later.
     ///
-    /// - Parameter key: the client's own; without one the node names the request.
+    /// - Parameter key: the client's idempotency key; without one the node assigns a request ID.
     func submit(
         _ command: Command,
         key: String?,
@@ -95,7 +96,7 @@ final class SimulatedGateway {
         let call = Call(command: command, key: key, host: host, deadline: self.world.now + timeLimit, waits: waits)
         switch route {
         case .to(let number): self.ask(number, call, done)
-        // The next time another one is the first.
+        // The order rotates with each call.
         case .inTurn(let order): self.ask(order[0], call, done)
         case .spread(let number):
             self.ask(number, call) { [unowned self] outcome in
@@ -122,8 +123,8 @@ final class SimulatedGateway {
         self.routers[host.id] = router
     }
 
-    /// Asks a group, and then whichever one that names. While a slot changes hands, each of two groups names the other:
-    /// then the request waits a moment.
+    /// Sends to a group and follows its redirects. During a slot move two groups redirect to each other, and the
+    /// request then backs off briefly.
     private func ask(_ number: GroupID, _ call: Call, _ done: @escaping (CallOutcome) -> Void) {
         let rest = call.deadline - self.world.now
         guard rest > 0 else { return done(.refused) }
@@ -142,7 +143,7 @@ final class SimulatedGateway {
         }
     }
 
-    /// The same to a group that is known.
+    /// Submits a command to a specific group.
     func submit(
         _ command: Command,
         to number: GroupID,
@@ -167,13 +168,13 @@ final class SimulatedGateway {
         )
     }
 
-    /// Waits until a node's state shows all that was answered before. `body` is called once.
+    /// Waits until a node's state includes everything acknowledged so far. `body` is called once.
     func read(_ group: HostedGroup, timeLimit: Int, _ body: @escaping (Bool) -> Void) {
         let caller = self.enter(.reader(group.host, body))
         self.take(.read(caller, timeout: Int64(timeLimit)), at: group.host, group)
     }
 
-    /// An operator wants another node to lead; nil is any other.
+    /// An operator requests a leadership transfer; nil means to any other node.
     func transferLeadership(_ group: HostedGroup, to target: NodeID?) {
         let deadline = self.world.now + Self.operatorPatience
         let caller = self.enter(.wish(group.host, deadline: deadline))
@@ -188,16 +189,16 @@ final class SimulatedGateway {
         return self.lastCaller
     }
 
-    /// An errand of another node has arrived.
+    /// Receives a request that another node has forwarded.
     ///
-    /// - Returns: under which number it waits.
+    /// - Returns: its caller number on this node.
     func receive(_ errand: ForwardedLeaderRequest, _ journey: Journey, _ group: HostedGroup) -> Requests.Caller {
         let caller = self.enter(.peer(journey))
         self.take(.forwarded(caller, errand), at: journey.target, group)
         return caller
     }
 
-    /// The node ended, and with it all that clients had asked there.
+    /// Fails all requests that were pending on a node that has stopped.
     func hostEnded(_ host: SimulatedHost) {
         for caller in self.waiters.keys.sorted() where self.waiters[caller]?.host === host {
             switch self.waiters.removeValue(forKey: caller) {
@@ -214,7 +215,7 @@ final class SimulatedGateway {
         self.journeys.clear()
     }
 
-    /// Time goes on for those who wait, whatever the disk does; with the planted mistake it does not.
+    /// Deadlines keep running while the disk hangs, unless the injected bug stops them.
     func planTicks(_ host: SimulatedHost) {
         self.world.plan(on: host, after: Self.tickTime) { [unowned self] in
             if !self.world.options.has(.deadlinesWaitForDisk) || !self.world.isHung(host) {
@@ -229,7 +230,7 @@ final class SimulatedGateway {
         }
     }
 
-    // MARK: Decisions and what follows
+    // MARK: Decisions and actions
 
     func take(_ input: RequestsInput, at host: SimulatedHost, _ group: HostedGroup) {
         let actions = group.requests.take(input, now: NodeWorld.epoch + Int64(self.world.now))
@@ -290,7 +291,7 @@ final class SimulatedGateway {
     }
 
     private func checkInTime(_ host: SimulatedHost, _ deadline: Int) {
-        // A process that does not run tells nobody anything.
+        // A paused process cannot respond.
         let late = self.world.now - max(deadline, host.pausedUntil)
         guard late > Self.lateness else { return }
         self.world.violation("deadlines hold while a disk hangs: a client of \(host.id) is told \(late) ms late")
@@ -320,9 +321,9 @@ final class SimulatedGateway {
         self.world.plan(after: 1) { client.done(learned) }
     }
 
-    // MARK: What replicas say
+    // MARK: Responses of replicas
 
-    /// A replica answers. What it says must be committed.
+    /// Handles a replica's response, which must be committed.
     func answered(_ name: RequestID, _ outcome: RequestOutcome, _ host: SimulatedHost, _ group: HostedGroup) {
         if self.world.operators.answered(name, outcome) { return }
         let id = self.plants.realName(name)
@@ -333,7 +334,7 @@ final class SimulatedGateway {
         self.take(.answered(id, outcome), at: host, group)
     }
 
-    /// A replica answers a request that was answered before. What it says must hold still.
+    /// Handles a replica's response to a repeated request, which must still be valid.
     func answeredAgain(_ id: RequestID, _ answer: Answer, _ host: SimulatedHost, _ group: HostedGroup) {
         if let checker = self.world.checkers[group.number], let jobs = answer.activatedJobs,
             group.replica.appliedIndex == checker.highestApplied
@@ -374,9 +375,9 @@ final class SimulatedGateway {
             }
             return
         }
-        // A deployment that the planted mistake has renamed leaves nothing under this name.
+        // A deployment that the injected bug has given another ID leaves no receipt under this one.
         if self.world.options.has(.deploymentsForgotten), answer.deployment != nil { return }
-        // A server alone keeps no receipts of requests that it has named itself.
+        // A single server keeps no receipts for request IDs that it assigned itself.
         if request.id.lane == .local, let created = answer.createdInstance,
             events.instances[created.processInstanceKey] != nil
         {
@@ -388,8 +389,8 @@ final class SimulatedGateway {
 
     // MARK: Planted defects
 
-    /// Called with what a leader proposes, before it is durable anywhere. Two of the planted defects let answers out
-    /// at this moment.
+    /// Called with a leader's proposals before they are durable anywhere. Two injected bugs send responses at this
+    /// point.
     func proposed(_ work: StorageAppend, _ host: SimulatedHost, _ group: HostedGroup) {
         guard group.isLeader else { return }
         for entry in work.entries where entry.kind == .normal && !entry.payload.isEmpty {

@@ -5,10 +5,10 @@ import Randomness
 import ReplicaCore
 import Simulation
 
-/// Groups that are added while the world runs. The operator adds one after the other by `PlacementSurvey`, each node
-/// starts its replica when it sees the table, and the leader of group 0 makes the group visible and lets it serve.
+/// Adds groups during the run. The operator adds them one at a time with `PlacementSurvey`, each node starts its
+/// replica when it sees the table, and the leader of group 0 makes the group visible and then lets it serve.
 ///
-/// `SimulatedSlots` has the table, and stores what is asked for here.
+/// `SimulatedSlots` owns the table and stores the changes requested here.
 final class SimulatedGrowth {
     /// How many instances are created once the added groups have their slots.
     private static let lateInstances = 12
@@ -45,9 +45,9 @@ final class SimulatedGrowth {
         }
     }
 
-    /// The table with a group added, or one step nearer to service; nil if it may stay.
+    /// The table with a group added or one step closer to serving; nil if no change is needed.
     func nextTable(_ survey: PlacementSurvey) -> PlacementTable? {
-        // Founders must not be on their way out. The members now stay as they are until the group has them all.
+        // Founders must not be about to be removed. The membership stays fixed until the new group has all members.
         if let time = self.times.first, time <= self.world.now, self.world.operators.isIdle,
             self.world.operators.failing == nil, self.world.placement.isCarriedOut
         {
@@ -93,7 +93,7 @@ final class SimulatedGrowth {
 }
 
 extension NodeWorld {
-    /// Starts the replica of an added group, as a node does while it runs. If it cannot now, a later look does.
+    /// Starts the replica of an added group on a running node. If it cannot now, a later check does.
     fileprivate func startReplica(of number: GroupID, on host: SimulatedHost, founders: [NodeID]) {
         guard host.isUp, host.group(number) == nil, host.pausedUntil <= self.now, !self.isHung(host), !host.isDiskFull
         else { return }

@@ -8,17 +8,17 @@ import ReplicaCore
 import Simulation
 import StateStore
 
-/// Every node's `HealthMonitor`, over the real consensus: alarms are commands of group 0, and are read from its state.
-/// Does what a node's `HealthRunner` does, and is the person who is notified.
+/// Runs every node's `HealthMonitor` over real consensus: alarms are commands of group 0 and are read from its state.
+/// Plays both a node's `HealthRunner` and the person who is notified.
 final class SimulatedHealth {
-    /// What one process of a node keeps.
+    /// The state of one node process.
     private final class Watch {
         let host: SimulatedHost
         let life: Int
         var monitor: HealthMonitor
         var book = AlarmBook()
         var bookRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
-        /// The last term in which it led with all that was committed before.
+        /// The last term in which it led and had applied everything committed earlier.
         var ledTerm: Term?
         var links: [NodeID: NodeFacts.Link] = [:]
         /// The notifications that it has delivered for the cluster, with the term in which it led.
@@ -36,22 +36,22 @@ final class SimulatedHealth {
         var isRunning: Bool { self.host.life == self.life && self.host.isUp }
     }
 
-    /// Within so many milliseconds everybody who runs has seen that another node runs and can be reached.
+    /// Within this many milliseconds every running node notices that another is up and reachable.
     private static let noticeTime = 3 * Int(HealthMonitor.tickInterval)
-    /// For a crash to be on record, with some elections that fail before.
+    /// The time for a crash to be recorded, allowing for a few failed elections.
     private static let detectionTime = 4_000
-    /// What a detector that has seen many late heartbeats adds to that for a silent host.
+    /// The extra time for a silent host if the detector has seen many late heartbeats.
     private static let longestPatience = 5_000
-    /// For everything to clear and be told: clear delays, summaries and the longest pause after a failed attempt.
+    /// The time for all alarms to clear and be reported: clear delays, summaries and the longest retry backoff.
     private static let restTime = 120_000
 
     private unowned let world: NodeWorld
     private var watches: [NodeID: Watch] = [:]
     /// When each node was last seen to be down, paused or cut off.
     private var lastTrouble: [NodeID: Int] = [:]
-    /// The lives after which a node's host was silent, and did not refuse connections, by node.
+    /// By node: the process that was stopped, and whether its host then went silent instead of refusing connections.
     private var endings: [NodeID: (life: Int, isSilent: Bool)] = [:]
-    /// What the person was last told of each alarm by a node that spoke for the cluster.
+    /// The last state of each alarm that the person was notified of on behalf of the cluster.
     private var told: [String: AlarmState] = [:]
 
     init(_ world: NodeWorld) { self.world = world }
@@ -163,7 +163,7 @@ final class SimulatedHealth {
         }
     }
 
-    // MARK: What must hold
+    // MARK: Checks
 
     private func checkNobodyIsWronged(by watch: Watch) {
         for entry in watch.monitor.picture.nodes where entry.liveness.isDown {
@@ -181,11 +181,12 @@ final class SimulatedHealth {
         self.world.violation("one notification while the leader lasts: \(watch.host.id) repeats \(notice.id)")
     }
 
-    /// In the healed world all alarms clear. Then a node crashes: that is recorded and told, and so is its return.
+    /// After healing, all alarms must clear. Then a node crashes, which must be recorded and reported, as must its
+    /// return.
     func checkAtTheEnd() {
         guard let leader = self.world.newestLeader(of: .cluster) else { return }
         let voters = leader.replica.configuration.voters
-        // About a member that is gone for good the alarms rightly stay.
+        // Alarms about a member that is gone for good correctly stay open.
         guard leader.replica.configuration.allMembers.allSatisfy({ !self.world.host($0).isGone }),
             self.awaitRest(), voters.count >= 3
         else { return }
@@ -204,7 +205,7 @@ final class SimulatedHealth {
         _ = self.awaitRest()
     }
 
-    /// As the leader of group 0 has it.
+    /// The alarms according to the leader of group 0.
     private var book: AlarmBook? { self.world.newestLeader(of: .cluster).flatMap { self.watches[$0.host.id]?.book } }
 
     private func awaitRest() -> Bool {

@@ -18,8 +18,8 @@ enum SimulatedHostError: Error {
     case logIsDamaged
 }
 
-/// One node of the world: a disk, a clock, and while it runs the production log and replicas on them. Beside that it
-/// does what the node's driver does, and decides nothing.
+/// One simulated node: a disk, a clock and, while it runs, the production log and replicas. It does the I/O of a node's
+/// driver and makes no decisions itself.
 final class SimulatedHost {
     private struct CrashSubject: Hashable {
         var group: GroupID
@@ -35,44 +35,44 @@ final class SimulatedHost {
     private var image: DiskImage
     private(set) var log: (any DurableLog)?
     private(set) var groups: [HostedGroup] = []
-    /// Counts starts; what was planned for an earlier life is void.
+    /// Counts starts; events scheduled for an earlier process are ignored.
     private(set) var life = 0
     /// The disk is lost or the node was removed: it never comes back.
     var isGone = false
     var pausedUntil = 0
-    /// Syncs take until then.
+    /// Syncs are delayed until then.
     var stalledUntil = 0
     /// A sync does not return until then.
     var hungUntil = 0
     var isDiskFull = false
-    /// Whether the files of others leave little space on the disk.
+    /// Whether other files leave little space on the disk.
     var isCrowded = false
     /// What the space on the disk allows.
     var spaceLimit = SpaceLimit()
-    /// Whether a row of one of its states rots before it starts again.
+    /// Whether a row of one of its states is corrupted before its next start.
     var rots = false
-    /// Groups with a state of which a row is not what was written.
+    /// Groups whose state has a corrupted row.
     var rotten: Set<GroupID> = []
-    /// Those of them whose digest says the same as their rows: only the others can tell.
+    /// Those of them whose digest matches their rows, so that only the other members can tell.
     var wrong: Set<GroupID> = []
     /// How often a state of this node has been replaced because it was damaged.
     private(set) var repairs = 0
-    /// Whether a page of the present state of the instances was changed, and whether one ever was.
+    /// Whether a page of the current instance state has a flipped bit, and whether one ever had.
     private(set) var isFlipped = false
     private(set) var wasEverFlipped = false
     /// By group and generation of its state.
     var streams: [GroupID: [UInt64: SimulatedStream]] = [:]
-    /// Whether a replica is at work: a failure then leaves it in a state that nobody knows.
+    /// Whether a replica is in a step; a failure then leaves it in an unknown state.
     var isStepping = false
-    /// What has ended processes of this node, and how often: its crash file.
+    /// Its crash file: the commands that have crashed this node, and how often.
     private var crashes: [CrashSubject: Int] = [:]
     /// What its crash file ever held.
     private var allCrashes: [CrashSubject: Int] = [:]
-    /// What speaks against this node as leader.
+    /// The conditions that keep this node from leading.
     var right = LeaderEligibility(isClockKnown: true)
     /// Which other nodes it hears; nil where no group sleeps.
     var presence: NodePresence?
-    /// How far the clock is from true time in milliseconds, and how much too fast in millionths.
+    /// The clock's offset from true time in milliseconds, and its drift in parts per million.
     var clockOffset: Int64 = 0
     var clockDrift: Int64 = 0
 
@@ -94,7 +94,7 @@ final class SimulatedHost {
         NodeWorld.epoch + Int64(now) + Int64(now) * self.clockDrift / 1_000_000 + self.clockOffset
     }
 
-    /// The space on the disk in bytes, as the system tells it: that of an ordinary disk.
+    /// The disk space in bytes as the system would report it, scaled to an ordinary disk.
     var space: (available: UInt64, total: UInt64) {
         let total: UInt64 = 1 << 30
         return (self.isDiskFull ? 0 : self.isCrowded ? total / 16 : total / 2, total)
@@ -110,9 +110,9 @@ final class SimulatedHost {
         )
     }
 
-    // MARK: Starting and ending
+    // MARK: Starting and stopping
 
-    /// Starts the node from its disk, whose power may go again on the way.
+    /// Starts the node from its disk. The power may be cut again during the start.
     func start(seed: UInt64, cutAfter operations: Int?, now: Int) throws {
         self.life += 1
         self.disk = SimulatedDisk(self.image, seed: seed)
@@ -148,8 +148,8 @@ final class SimulatedHost {
         self.forget()
     }
 
-    /// Ends the process alone: the next one finds all that this one wrote, synced or not. The system may have dropped
-    /// what it gave up on, though.
+    /// Kills only the process. The next one sees everything that it wrote, synced or not, except that the kernel may
+    /// have evicted pages that it gave up on.
     func endProcess(dropsCleanPages: Bool) {
         self.image = self.disk.image
         if dropsCleanPages { self.image.dropCleanPages() }
@@ -161,7 +161,7 @@ final class SimulatedHost {
 
     private func forget() {
         self.isStepping = false
-        // Nothing that is said while objects go away reaches the disk.
+        // Nothing written during deallocation may reach the disk.
         self.disk.cutPower(after: 0)
         for group in self.groups { group.reader.findSnapshot = { _ in nil } }
         self.groups = []
@@ -178,35 +178,35 @@ final class SimulatedHost {
 
     // MARK: Damage and blame
 
-    /// A group has another state: nothing is wrong with it.
+    /// Records that a group's state was replaced with a healthy one.
     func isReplaced(_ group: GroupID) {
         if group == EngineGroups.instances { self.isFlipped = false }
         self.isSound(group)
     }
 
-    /// Rows of a group's state, and what is kept of them, may be about to become other than what was applied.
+    /// Records that a group's rows and digest may be about to be corrupted.
     func isWrong(_ group: GroupID) {
         self.rotten.insert(group)
         self.wrong.insert(group)
     }
 
-    /// They did not.
+    /// Records that the corruption did not happen after all.
     func wasNeverWrong(_ group: GroupID) {
         self.rotten.remove(group)
         self.wrong.remove(group)
     }
 
-    /// What was wrong with a group's state is there no more. A flipped bit may come back: a page that was written anew
-    /// is lost with the power until it is synced.
+    /// Records that a group's state is healthy again. A flipped bit may come back, because a rewritten page is lost in
+    /// a power cut until it is synced.
     func isSound(_ group: GroupID) {
         guard self.rotten.remove(group) != nil else { return }
         self.repairs += 1
         self.wrong.remove(group)
     }
 
-    /// Changes one bit of a database file, which nobody notices at this moment.
+    /// Silently flips one bit of a database file.
     ///
-    /// - Parameter place: which bit, of those there are.
+    /// - Parameter place: selects the bit.
     /// - Returns: false for an empty file.
     func flip(_ path: String, place: UInt64) -> Bool {
         let bits = UInt64(self.disk.image.size(of: path)) * 8
@@ -217,7 +217,7 @@ final class SimulatedHost {
         return true
     }
 
-    /// As `flip`, in the log, but for its newest write: damage there may look as if that had been cut short.
+    /// Like `flip`, in the log. It spares the last write, where damage may look like a torn write.
     func flipLog(place: UInt64) -> Bool {
         let image = self.disk.image
         let paths = image.paths.filter { $0.hasPrefix("log/segment-") }
@@ -229,10 +229,10 @@ final class SimulatedHost {
         return true
     }
 
-    /// Puts another member's state in the place of one that cannot be opened, while the node does not run. The log
-    /// takes it as it takes any snapshot.
+    /// Replaces a state that cannot be opened with another member's, while the node is down. The log installs it like
+    /// any snapshot.
     ///
-    /// - Returns: the last entry that is in it; nil if the log has more, so that a later state is needed.
+    /// - Returns: its last entry; nil if the log is ahead of it, so that a later state is needed.
     func reset(_ number: GroupID, to item: SimulatedSnapshot) throws -> EntryID? {
         self.disk = SimulatedDisk(self.image)
         let log = try FormattedDisks.openLog(self.id, on: self.disk, options: self.options)
@@ -261,9 +261,9 @@ final class SimulatedHost {
         return id
     }
 
-    /// Counts a process that ended by executing something.
+    /// Records that executing something crashed the process.
     ///
-    /// - Returns: how often that has ended a process of this node.
+    /// - Returns: how often it has crashed this node.
     func blame(_ mark: ExecutionMark, in group: GroupID) -> Int {
         let subject = CrashSubject(group: group, mark: mark)
         self.crashes[subject, default: 0] += 1
@@ -271,7 +271,7 @@ final class SimulatedHost {
         return self.allCrashes[subject, default: 0]
     }
 
-    /// What a process that starts tells its replicas to put aside.
+    /// What a starting process tells its replicas to quarantine.
     func takeBlamed() -> [(group: GroupID, input: ReplicaInput)] {
         let records = self.crashes.map { CrashRecord(group: $0.key.group, mark: $0.key.mark, times: UInt8($0.value)) }
         var marks = CrashMarks(own: records.sorted { ($0.group, $0.mark.id) < ($1.group, $1.mark.id) })
@@ -289,7 +289,7 @@ final class SimulatedHost {
 
     static func folder(_ group: GroupID, _ generation: UInt64) -> String { "state/\(group)/\(generation)" }
 
-    /// Puts a received state beside the present one, durably.
+    /// Durably stores a received state next to the current one.
     func place(_ item: SimulatedSnapshot, of group: GroupID, as next: UInt64, beside present: UInt64) throws {
         self.removeGenerations(of: group, but: present)
         let incoming = "incoming/\(group)/\(StateFile.name)"
@@ -305,7 +305,7 @@ final class SimulatedHost {
         self.streams[group, default: [:]][next] = item.stream
     }
 
-    /// Removes what an installation that was not finished left, or what one that was has replaced.
+    /// Removes the remains of an unfinished installation, or the state that a finished one replaced.
     func removeGenerations(of group: GroupID, but kept: UInt64) {
         let prefix = "state/\(group)/"
         let present = "\(Self.folder(group, kept))/"
@@ -315,8 +315,8 @@ final class SimulatedHost {
         }
     }
 
-    /// Changes one row of one state behind its digest's back. What the clients read directly stays as it is: a reader
-    /// has nothing to compare a row with, pages have.
+    /// Corrupts one row of one state without updating its digest. It spares rows that clients read directly, because a
+    /// reader cannot verify a row, only a page.
     ///
     /// - Returns: the groups whose state was changed.
     func rotRow(random: inout SplitMix64) throws -> Set<GroupID> {
@@ -340,7 +340,7 @@ final class SimulatedHost {
         return changed
     }
 
-    /// The planted defect: the applied index goes back although its effects are there.
+    /// The injected bug: the applied index goes back although its effects remain.
     func setBackAppliedIndexes(random: inout SplitMix64) throws {
         let disk = SimulatedDisk(self.image)
         for path in self.image.paths where path.hasSuffix(StateFile.name) {
@@ -354,7 +354,7 @@ final class SimulatedHost {
 }
 
 extension SimulatedDisk {
-    /// Removes a database with all that belongs to it.
+    /// Removes a database and its companion files.
     func removeDatabase(_ path: String) {
         for suffix in ["", "-wal", "-journal"] { self.remove(path + suffix) }
     }

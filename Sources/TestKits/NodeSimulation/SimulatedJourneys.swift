@@ -6,16 +6,16 @@ import Randomness
 import ReplicaCore
 import Simulation
 
-/// An errand on its way from one node to another, and its answer back.
+/// A request forwarded from one node to another, and its response.
 final class Journey {
     let caller: Requests.Caller
     let number: UInt64
     let origin: SimulatedHost
     let target: SimulatedHost
     let group: GroupID
-    /// Of the nodes when it began: a process that ends takes its connections along.
+    /// The nodes' processes when it began. A process that stops closes its connections.
     private let lives: (origin: Int, target: Int)
-    /// Under which number it waits at the other node.
+    /// Its caller number on the target node.
     var guest: Requests.Caller?
     var isOver = false
 
@@ -38,12 +38,11 @@ final class Journey {
     var isTargetAlive: Bool { self.target.isUp && self.target.life == self.lives.target }
 }
 
-/// The connections on which nodes send each other requests, as the transport makes them: each side learns in time that
-/// one has ended.
+/// Models the transport's connections for forwarded requests. Each side notices in time when one closes.
 final class SimulatedJourneys {
-    /// After so long a silence somebody looks whether the connection still stands.
+    /// After this long a silence, the connection is checked.
     private static let silence = 1_200
-    /// When some connections end while an errand is under way.
+    /// The delay after which some connections close while a request is in flight.
     private static let earlyEnd = 5...1_000
 
     private unowned let gateway: SimulatedGateway
@@ -99,7 +98,7 @@ final class SimulatedJourneys {
         if journey.isOver { self.gateway.take(.left(guest), at: journey.target, group) }
     }
 
-    /// Whether a connection has ended in silence.
+    /// Checks whether a connection has silently died.
     private func planLook(_ journey: Journey, after time: Int) {
         self.world.plan(after: time) { [unowned self] in
             guard !journey.isOver else { return }
@@ -124,7 +123,7 @@ final class SimulatedJourneys {
         }
     }
 
-    /// Tells the caller's node what came of the journey.
+    /// Delivers the outcome to the caller's node.
     private func end(_ journey: Journey, _ result: RequestOutcome) {
         guard !journey.isOver else { return }
         let outcome = self.gateway.plants.spoiled(result, self.world.options)
@@ -141,14 +140,14 @@ final class SimulatedJourneys {
         if self.journeys[journey.caller] === journey { self.journeys[journey.caller] = nil }
     }
 
-    /// Nobody waits for the answer any more, and the other node is told.
+    /// Cancels a forwarded request and tells the target node.
     func withdraw(_ caller: Requests.Caller) {
         guard let journey = self.journeys[caller] else { return }
         self.forget(journey)
         self.world.carry(from: journey.origin.id, to: journey.target.id) { [unowned self] in self.leave(journey) }
     }
 
-    /// The other node is told that the caller has left; the journey goes on.
+    /// Tells the target node that the caller has left; the forwarded request stays open.
     func dismiss(_ id: RequestID, at node: NodeID, _ number: GroupID, from host: SimulatedHost) {
         let target = self.world.host(node)
         self.world.carry(from: host.id, to: node) { [unowned self] in
@@ -166,7 +165,7 @@ final class SimulatedJourneys {
         }
     }
 
-    /// A process has ended, and its connections with it.
+    /// Closes the connections of a process that has stopped.
     func hostEnded(_ host: SimulatedHost) {
         for caller in self.journeys.keys.sorted() {
             guard let journey = self.journeys[caller] else { continue }
@@ -180,7 +179,7 @@ final class SimulatedJourneys {
 
     // MARK: Between groups
 
-    /// Gives another group what one has for it: the requests of that know who leads it.
+    /// Passes an internal command to another group's `Requests`, which know its leader.
     func route(_ command: InternalCommand, to number: GroupID, from host: SimulatedHost) {
         // Without the group of definitions nobody waits for a receipt.
         guard let group = host.group(number) else { return }

@@ -8,7 +8,7 @@ final class SimulatedLogReader: RaftStorage {
     private let group: GroupID
     /// The members as of the state's applied index.
     private let configuration: ClusterConfiguration
-    /// Gives a snapshot that holds this entry, as soon as there is one; set once there is a state.
+    /// Returns a snapshot that covers this entry, once there is one. Set when there is a state.
     var findSnapshot: (_ index: LogIndex) -> Snapshot? = { _ in nil }
 
     init(log: any DurableLog, group: GroupID, configuration: ClusterConfiguration) {

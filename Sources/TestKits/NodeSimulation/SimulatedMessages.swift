@@ -5,16 +5,16 @@ import Records
 import Simulation
 import StateStore
 
-/// Messages between groups: instances anywhere wait under a few correlation keys, and some are cancelled while a
-/// message is on its way to them. Every waiter has a lasting message published for its key, so one that is lost or
-/// stuck keeps the world from coming to rest.
+/// Messages between groups: instances in any group wait on a few correlation keys, and some are cancelled while a
+/// message is in flight to them. A long-lived message is published for every waiter, so a lost or stuck one keeps the
+/// run from settling.
 final class SimulatedMessages {
     private struct Acknowledged {
         var number: Int
         var key: Key
         var correlationKey: String
         var mayExpire: Bool
-        /// How many had been acknowledged when it was first sent: those are older for certain.
+        /// How many had been acknowledged when it was first sent; those are definitely older.
         var olderCount: Int
     }
 
@@ -26,14 +26,14 @@ final class SimulatedMessages {
     private unowned let world: NodeWorld
     private var lastNumber = 0
     private var acknowledged: [Acknowledged] = []
-    /// By the number of a message: the instance that has it.
+    /// The instance that received each message, by its number.
     private var takers: [String: Key] = [:]
 
     init(_ world: NodeWorld) { self.world = world }
 
     func someKey() -> String { "k\(self.world.random.next(below: Self.keys))" }
 
-    /// Plans all that clients do within so many milliseconds.
+    /// Schedules all client actions within this many milliseconds.
     func begin(within time: Int) {
         guard self.world.options.instanceGroups > 1 else { return }
         for number in 0..<Self.waiters {
@@ -95,7 +95,7 @@ final class SimulatedMessages {
         }
     }
 
-    /// Looks at a committed event of any group.
+    /// Checks a committed event of any group.
     func note(_ event: Event) {
         if let row = event.as(MessageSent.self)?.row, !row.isHeld, row.messageKey != Key(0) {
             self.world.count(.remoteMessage)
@@ -122,7 +122,7 @@ final class SimulatedMessages {
             self.world.attempt(on: leader.host) { rows += try leader.state.rows(MessageRecord.self).scan(limit: .max) }
         }
         for message in self.acknowledged {
-            // One that was taken stays in its buffer for other processes.
+            // A correlated message stays in its buffer for other processes.
             let copies = rows.filter { ($0.publishedKey ?? $0.key) == message.key }
             let kept = copies.filter(\.correlatedProcessIDs.isEmpty).count
             let taken = self.takers["\(message.number)"] == nil ? 0 : 1

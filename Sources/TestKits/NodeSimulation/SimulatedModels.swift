@@ -2,23 +2,23 @@ import BPMNModel
 import BPMNParsing
 import ProcessEngine
 
-/// The processes that run in the world. Each needs something else to end.
+/// The processes that run in the simulation. Each needs something different to end.
 enum SimulatedModels: String, CaseIterable {
     /// One job.
     case single
-    /// Two jobs side by side.
+    /// Two parallel jobs.
     case parallel
     /// A second and a half of waiting.
     case timer
     /// A message.
     case message
-    /// A job that fails, first with retries and then for good, inside a scope that a timer looks into.
+    /// A job that fails, first with retries and then permanently, in a scope with a timer.
     case risky
     /// A job that nobody takes before the faults are over: its instance is a register.
     case hold
-    /// A loop that never waits and never ends: it must not be noticed by the others.
+    /// An endless loop without waits. It must not affect the other instances.
     case runaway
-    /// Half a second of waiting, whose end ends the process that sees to it.
+    /// A half-second timer that crashes the process that triggers it.
     case trap
 
     var resource: DeploymentResource {
@@ -36,7 +36,7 @@ enum SimulatedModels: String, CaseIterable {
 
     static let punctualID = "punctual"
 
-    /// A process that a timer starts so many times.
+    /// A process that a timer starts the given number of times.
     static func punctual(times: Int) -> DeploymentResource {
         let text = """
             <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t">\

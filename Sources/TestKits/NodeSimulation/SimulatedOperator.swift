@@ -7,22 +7,22 @@ import ReplicaCore
 import Simulation
 import StateStore
 
-/// Somebody who changes the members: adds nodes, removes them, and replaces those whose disk is lost. One task at a
-/// time, each step for all groups that do not follow by themselves, tried until it is done.
+/// An operator who adds and removes nodes and replaces those whose disk is lost. It does one task at a time, and
+/// retries each step until it succeeds in every group that does not follow automatically.
 final class SimulatedOperator {
     private static let mostVoters = 5
-    /// Unlike those of any node.
+    /// Distinct from the request IDs of any node.
     private static let requests = GatewayID(.local, incarnation: 0)
 
     private unowned let world: NodeWorld
     private var steps: [(group: GroupID, change: MemberChange)] = []
-    /// Who ends once the task is done.
+    /// The node to stop once the task is done.
     private var leaving: SimulatedHost?
-    /// Whose log is damaged, whether anybody knows or not.
+    /// The node whose log is damaged, detected or not.
     private(set) var failing: SimulatedHost?
     private var request: RequestID?
     private var lastRequest: UInt64 = 0
-    /// By group: the index from which on a member knows of the last change that was done.
+    /// By group: the index from which a member knows of the last completed change.
     private var settled: [GroupID: LogIndex] = [:]
 
     init(_ world: NodeWorld) { self.world = world }
@@ -34,7 +34,7 @@ final class SimulatedOperator {
         return .gateway(Self.requests, sequence: self.lastRequest)
     }
 
-    /// Begins a task unless one is under way.
+    /// Begins a task unless one is in progress.
     func begin(_ fault: FaultKind) {
         guard self.steps.isEmpty, self.leaving == nil, self.failing == nil, self.world.placement.isCarriedOut,
             let host = self.world.leaderHost(EngineGroups.instances),
@@ -57,7 +57,7 @@ final class SimulatedOperator {
         guard voters.count >= 3 else { return }
         let victim = self.world.host(voters[self.world.random.next(below: voters.count)])
         guard victim.isUp else { return }
-        // Some of them first show that they are failing, by a bit of the log.
+        // Some disks first show their failure as a bit flip in the log.
         if self.world.random.next(below: 3) == 0, victim.flipLog(place: self.world.random.next()) {
             self.failing = victim
             return self.world.count(.logFlip)
@@ -65,7 +65,7 @@ final class SimulatedOperator {
         self.lose(victim)
     }
 
-    /// What a node has promised is lost, or may be: it never comes back.
+    /// The node's votes and acknowledgements may be lost, so it never comes back.
     private func lose(_ victim: SimulatedHost) {
         self.failing = nil
         victim.isGone = true
@@ -79,7 +79,7 @@ final class SimulatedOperator {
         }
     }
 
-    /// A node has met damage in its log, or found it.
+    /// A node has detected damage in its log.
     func noticedDamagedLog(of host: SimulatedHost) {
         guard self.failing === host else { return }
         self.world.count(.logFlipFound)
@@ -87,12 +87,12 @@ final class SimulatedOperator {
         self.advance()
     }
 
-    /// The page was written anew before anybody met it.
+    /// The damaged page was overwritten before it was read.
     func foundSoundLog(of host: SimulatedHost) { if self.failing === host { self.failing = nil } }
 
-    /// Whether every member knows durably who the members are. Until then a node that was removed, or whose disk is
-    /// lost, may be the only one who knows, and those that remain may need its vote: no operator may destroy it yet.
-    /// And of three, one that is lost and one whose state is damaged leave no majority.
+    /// Whether every member durably knows the membership. Until then a removed or lost node may be the only one that
+    /// knows, and the others may need its vote, so it must not be destroyed yet. Also, with three nodes, one lost and
+    /// one damaged leave no majority.
     private var isSettled: Bool {
         // Nobody repairs the state of a node that was removed, so in the end the operator stops waiting for that.
         let removed = self.world.isHealing ? self.leaving : nil
@@ -166,7 +166,7 @@ final class SimulatedOperator {
         let id = self.newRequest()
         self.request = id
         self.world.step(host, group, [.changeMembers(id, change)])
-        // Nobody answers for a node that ends or is cut off.
+        // A node that stops or is cut off never responds.
         self.world.plan(after: 2_000) { [unowned self] in
             guard self.request == id else { return }
             self.request = nil
@@ -174,10 +174,10 @@ final class SimulatedOperator {
         }
     }
 
-    /// Whether nothing is under way.
+    /// Whether nothing is in progress.
     var isIdle: Bool { self.steps.isEmpty && self.leaving == nil && self.request == nil }
 
-    /// The planted mistake: who is promoted in one group counts as a voter everywhere.
+    /// The injected bug: a node promoted in one group counts as a voter in all.
     private func forgetPromotions(like change: MemberChange) {
         guard case .promote(let node) = change else { return }
         self.steps.removeAll { step in
@@ -185,7 +185,7 @@ final class SimulatedOperator {
         }
     }
 
-    /// Whoever has a vote in one group has one in all of them, once nothing is under way.
+    /// Checks that a voter of one group is a voter of all, once no change is in progress.
     func checkRoles() {
         guard self.isIdle else { return }
         let voters = self.world.groupNumbers.compactMap { number in
@@ -199,7 +199,7 @@ final class SimulatedOperator {
         }
     }
 
-    /// Takes the answers to the operator's own requests.
+    /// Handles the responses to the operator's own requests.
     func answered(_ id: RequestID, _ answer: RequestOutcome) -> Bool {
         guard case .gateway(Self.requests, _) = id else { return false }
         guard self.request == id else { return true }

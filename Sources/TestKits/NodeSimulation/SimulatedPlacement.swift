@@ -3,18 +3,18 @@ import ProcessEngine
 import RaftCore
 import ReplicaCore
 
-/// In a world with several groups of instances the operator changes group 0 alone. The leaders of the others follow by
-/// `MemberReconciler`, as they do on real nodes; here every voter of group 0 is to have every group.
+/// With several instance groups, the operator changes only group 0. The other groups' leaders follow with
+/// `MemberReconciler`, as on real nodes. Here every voter of group 0 hosts every group.
 final class SimulatedPlacement {
     private unowned let world: NodeWorld
-    /// By group: the members that its leader had when they were first seen, and how far it was then.
+    /// By group: its leader's membership, and the index at which that was first seen.
     private(set) var seen: [GroupID: (members: ClusterConfiguration, index: LogIndex)] = [:]
 
     init(_ world: NodeWorld) { self.world = world }
 
     var isInUse: Bool { self.world.options.instanceGroups > 1 && !self.world.options.isAlone }
 
-    /// Nil while group 0 is changing, or nobody knows.
+    /// Nil while group 0 is changing its membership or has no ready leader.
     private var wanted: [NodeID]? {
         guard let replica = self.world.newestLeader(of: .cluster)?.replica, replica.isReady else { return nil }
         return replica.configuration.isJoint ? nil : replica.configuration.voters

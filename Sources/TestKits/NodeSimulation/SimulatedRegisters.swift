@@ -5,8 +5,8 @@ import Randomness
 import ReplicaCore
 import Simulation
 
-/// Variables of instances that nobody lets end, used as registers: written through commands, read on any node after a
-/// read index. Their histories must be linearizable.
+/// Variables of long-lived instances, used as registers: written with commands, and read on any node after a read
+/// index. Their histories must be linearizable.
 final class SimulatedRegisters {
     private static let clientsPerRegister = 2
     private static let readTime = 1_500
@@ -91,11 +91,11 @@ final class SimulatedRegisters {
             return
         }
         self.world.gateway.read(group, timeLimit: Self.readTime) { [unowned self, unowned group] isReady in
-            // What is read here and now is the answer; it takes a moment on its way.
+            // The value is read now; the response is delivered a moment later.
             var value: [UInt8]?
             var isRead = false
             if isReady {
-                // Who meets damage is told that it cannot be read.
+                // A read that hits damage fails.
                 self.world.attempt(on: host) {
                     value = try group.committedVariable("r", scope: instance)
                     isRead = true

@@ -6,16 +6,16 @@ import ReplicaCore
 import Simulation
 import StateStore
 
-/// Clients that search instances over all groups while everything else goes on: behind a read index in each group,
-/// through the production readers and `MergedSearch`.
+/// Clients that search instances across all groups during the run, after a read index in each group, through the
+/// production readers and `MergedSearch`.
 ///
-/// Instances that have ended leave a state at any time, and the world has no history files. So the events say which
-/// rows must and which may be there, and the pages must be exactly the rows that the groups have, in their order.
+/// Ended instances may leave a state at any time, and the simulation has no history files. So the events determine
+/// which rows must and may be found, and the pages must be exactly the groups' rows, in order.
 final class SimulatedSearches {
     private typealias Instances = [Key: EventModel.Instance]
 
     private static let readTime = 1_500
-    /// Among them are values that are null, that many rows share, and that run with the keys within one group.
+    /// They cover null values, values that many rows share, and values that correlate with the keys within one group.
     private static let orders: [[(field: String, isDescending: Bool)]] = [
         [("startDate", true)], [], [("businessId", false)], [("startDate", false)],
         [("state", false), ("endDate", true)], [("processDefinitionId", true), ("startDate", false)],
@@ -34,7 +34,7 @@ final class SimulatedSearches {
         }
     }
 
-    /// Of all groups, by their committed events.
+    /// The instances of all groups, according to their committed events.
     private var instances: Instances {
         var all: Instances = [:]
         for checker in self.world.instanceCheckers { all.merge(checker.events.instances) { $1 } }
@@ -59,7 +59,7 @@ final class SimulatedSearches {
                 guard missing == 0 else { return }
                 self.world.plan(on: host, after: 0) { [unowned self] in
                     let present = numbers.compactMap { host.group($0) }
-                    // The read indexes say nothing of a state that has taken the place of another.
+                    // The read indexes do not apply to a state that has been replaced since.
                     guard present.map(\.generation) == generations, present.allSatisfy({ self.isKnown($0) }) else {
                         return
                     }
@@ -129,7 +129,7 @@ final class SimulatedSearches {
 
     // MARK: Pages against rows
 
-    /// Goes through all pages by cursors, then back again, and asks for one by its offset.
+    /// Pages forwards and backwards with cursors, and requests one page by offset.
     private func checkPages(of first: SearchRequest, in pools: [ReaderPool], expected: [ViewRow]) throws {
         var request = first
         func isRight(_ position: SearchPosition, _ rows: ArraySlice<ViewRow>) throws -> Bool {
@@ -158,7 +158,7 @@ final class SimulatedSearches {
         _ = try isRight(.offset(offset), expected.dropFirst(offset).prefix(limit))
     }
 
-    /// Nil would ask for another round, which only answers that are cut short need.
+    /// Nil would request another round, which only truncated results need.
     private func merge(_ request: SearchRequest, _ pools: [ReaderPool]) throws -> SearchPage? {
         var merged = try MergedSearch(request)
         var part = merged.part

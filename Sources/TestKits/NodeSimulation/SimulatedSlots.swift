@@ -7,10 +7,10 @@ import ReplicaCore
 import Simulation
 import StateStore
 
-/// The slots of a world with several groups of instances. The leader of group 0 moves them by `PlacementSurvey`, as on
-/// real nodes. An operator drains one group, and now and then spoils the balance so that there is more to move.
+/// The slots of a simulation with several instance groups. The leader of group 0 moves them with `PlacementSurvey`, as
+/// on real nodes. An operator drains one group, and sometimes unbalances the slots so that there is more to move.
 ///
-/// All that is known here is read from committed events.
+/// All state here is derived from committed events.
 final class SimulatedSlots {
     /// One of each runs at a time.
     private enum Job: Hashable {
@@ -22,7 +22,7 @@ final class SimulatedSlots {
     private static let patience = 3_000
 
     private unowned let world: NodeWorld
-    /// With those that will be added.
+    /// Includes those that will be added.
     private let groups: [GroupID]
     /// What each group knows, group 0 included.
     private var known: [GroupID: SlotTable] = [:]
@@ -56,12 +56,13 @@ final class SimulatedSlots {
             self.world.checkers[number]?.findReceipts { [unowned self] id in
                 let others = self.groups.filter { $0 != number }
                 let receipts = others.compactMap { self.world.checkers[$0]?.events.receipts[id] }
-                // Whoever holds none of its jobs any more gets others, from the added group that has its key by then.
+                // A repeated activation whose jobs are no longer held gets new ones, from the added group that owns its
+                // key by then.
                 let isAdded = Int(number.rawValue) > self.world.options.foundedGroups
                 return receipts.first { !isAdded || $0.activations == nil }
             }
         }
-        // A server that is alone keeps the slots of its first start.
+        // A single server keeps the slots of its first start.
         guard self.world.placement.isInUse else { return }
         let time = self.world.options.faultyTime
         self.drain = (self.groups[self.world.draw(1...(self.groups.count - 1))], self.world.draw((time / 3)...time))
@@ -119,7 +120,7 @@ final class SimulatedSlots {
         }
     }
 
-    /// The table as the operator wants it; nil if it may stay.
+    /// The table as the operator wants it; nil if no change is needed.
     private func afterOperator(_ survey: PlacementSurvey) -> PlacementTable? {
         var next = survey.table
         let serving = GroupCounts.groups(next.counts.serving)
@@ -129,7 +130,7 @@ final class SimulatedSlots {
             return next
         }
         guard survey.slotMoveUnderWay == nil, self.world.chance(300) else { return nil }
-        // Slots in which something is going on.
+        // Pick slots that are in use.
         let slot = Slot(of: self.world.messages.someKey(), tenantID: defaultTenantID)
         var run = survey.slots.run(of: slot)
         run.slots = ((slot.number - 2_000)..<(slot.number + 2_000)).clamped(to: run.slots)
@@ -144,7 +145,7 @@ final class SimulatedSlots {
         self.ask(.changeLayout(layout), as: .table, at: host) {}
     }
 
-    /// Whatever fails is found again by the next look.
+    /// A failure is retried by the next check.
     private func ask(_ command: Command, as job: Job, at host: SimulatedHost, onSuccess: @escaping () -> Void) {
         guard self.jobs.insert(job).inserted else { return }
         self.world.gateway.submit(command, key: nil, at: host, timeLimit: Self.patience) { [unowned self] outcome in
@@ -183,7 +184,7 @@ final class SimulatedSlots {
         }
     }
 
-    /// A group has been handed slots: all others must have let go of them before.
+    /// Checks that all other groups released these slots before this one got them.
     private func checkIsOnlyServer(_ run: SlotRun) {
         self.world.count(.slotMove)
         for checker in self.world.instanceCheckers where checker.group != run.group {
@@ -198,7 +199,7 @@ final class SimulatedSlots {
         }
     }
 
-    /// Whether the slots are balanced, the drained group has retired, and nothing is on its way between groups.
+    /// Whether the slots are balanced, the drained group has retired, and nothing is in flight between groups.
     var isAtRest: Bool {
         guard self.groups.count > 1 else { return true }
         if let drain = self.drain, !self.table.retiredGroups.contains(drain.group) { return false }

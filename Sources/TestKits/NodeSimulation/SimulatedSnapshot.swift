@@ -2,7 +2,7 @@ import SQLite
 import SimulatedDisk
 import StateStore
 
-/// The files of a snapshot: whoever made it keeps them, and whoever fetches it gets a copy.
+/// The files of a snapshot. Its creator keeps them, and a receiver gets a copy.
 struct SimulatedSnapshot {
     var manifest: SnapshotManifest
     /// The database of the state.
@@ -10,14 +10,14 @@ struct SimulatedSnapshot {
     /// The event stream that comes along.
     var stream: SimulatedStream?
 
-    /// What stands for the files in the consensus' message: the number under which their maker keeps them.
+    /// The snapshot's data in the Raft message: the number under which its creator keeps the files.
     static func encode(_ number: UInt64) -> [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) } }
 
     static func number(in data: [UInt8]) -> UInt64 {
         data.prefix(8).reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
 
-    /// The planted defect: answers kept for repeated requests are left out, and nothing tells.
+    /// The injected bug: the receipts for repeated requests are silently dropped.
     static func withoutAnswers(_ bytes: [UInt8]) throws -> [UInt8] {
         let disk = SimulatedDisk(DiskImage(files: [StateFile.name: bytes]))
         do {

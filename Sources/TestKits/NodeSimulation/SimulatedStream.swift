@@ -4,8 +4,8 @@ import RaftCore
 import ReplicaCore
 import StateStore
 
-/// The event stream of a group as a node keeps it beside the state, durable at once: its entries by term, and the rule
-/// of production for what may follow.
+/// A model of a group's event stream that is durable at once: the terms of its entries, and the production rule for
+/// what may be appended.
 struct SimulatedStream {
     private var end: EventStreamEnd
     /// Of the entries, from the first one on.
@@ -30,13 +30,13 @@ struct SimulatedStream {
     }
 }
 
-/// Event streams follow the log, hold it, and travel with snapshots.
+/// Event streams follow the log, hold back its compaction, and are sent with snapshots.
 extension NodeWorld {
     /// Copies what was applied to the event stream, as the thread of the history does.
     func copyStream(_ group: HostedGroup, through applied: LogIndex) throws {
         let host = group.host
         let first = group.reader.firstIndex
-        // What a group is founded with is no entry.
+        // The founding snapshot is not an entry.
         if group.stream == nil, first <= Founding.index.next {
             group.stream = SimulatedStream(group: group.number, after: first.previous)
         }

@@ -1,13 +1,13 @@
 package import Records
 package import StateMachine
 
-/// A group's state as plain as it can be, to compare another one with and to try a state machine on: rows of any
-/// records in dictionaries. A scan looks at all of them, and whatever is to be gone back to is a copy.
+/// The simplest possible group state, as a reference implementation and for testing state machines. Rows are kept in
+/// dictionaries, every scan is a full scan, and rollback restores a copy.
 package final class PlainState: TransactionalState {
     /// By the number of the table, then by key.
     private typealias Content = [UInt64: [AnyHashable: any Record]]
 
-    /// A row does not fit those that are there.
+    /// A row conflicts with the existing ones.
     package struct Misfit: StorageFailure {
         package let isOutOfSpace = false
         package let isDamage = false
@@ -15,7 +15,7 @@ package final class PlainState: TransactionalState {
     }
 
     private var content: Content = [:]
-    /// As it was when each open batch began, the oldest first; the first stands for what was kept last.
+    /// The content at the start of each open batch, oldest first; the first is the last accepted content.
     private var begins: [Content] = [[:]]
     private var committed: Content = [:]
     private var savepoint: Content?
@@ -24,7 +24,7 @@ package final class PlainState: TransactionalState {
 
     package init() {}
 
-    /// With what another one has committed.
+    /// Starts from another state's committed content.
     package init(committedBy other: PlainState) {
         content = other.committed
         begins = [other.committed]
@@ -65,7 +65,7 @@ package final class PlainState: TransactionalState {
             let isTaken = all(Element.self).contains { other in
                 guard other.id != row.id else { return false }
                 let others = ColumnValues(of: other)
-                // Two rows without a value are no equals.
+                // As in SQL, two nulls are not equal.
                 return index.parts.allSatisfy { others[$0.column] == values[$0.column] && values[$0.column] != .null }
             }
             if isTaken { throw Misfit() }
@@ -134,6 +134,6 @@ package final class PlainState: TransactionalState {
         (committed, position) = saved
     }
 
-    /// As if it had failed.
+    /// Behaves as if the save had failed.
     package func giveUpSaving() { saving = nil }
 }

@@ -1,11 +1,11 @@
 import Records
 
-/// What a column holds, in the order of tables: nothing, then numbers, then texts by their bytes.
+/// A column value in table order: null, then numbers, then texts by their bytes.
 enum PlainValue: Hashable, Comparable {
     case null
     case integer(Int64)
     case text([UInt8])
-    /// What is in no index.
+    /// A value that no index contains.
     case other
 
     init(_ value: IndexValue) {
@@ -38,13 +38,13 @@ struct ColumnValues {
     subscript(column: String) -> PlainValue { values[column] ?? .other }
 }
 
-/// Which rows a scan has, and in which order.
+/// The filter and order of a scan.
 struct ScanOrder<Element: Record> {
     private let scan: Scan<Element>
     private let parts: [Index.Part]
-    /// The columns of the key that are no parts: rows with the same values otherwise come in their order.
+    /// The key columns that are not in the index; they break ties.
     private let rest: [String]
-    /// What those must be behind.
+    /// The values of those columns after which the scan starts.
     private let after: [PlainValue]?
 
     init(_ scan: Scan<Element>) {
@@ -102,7 +102,7 @@ struct ScanOrder<Element: Record> {
     }
 }
 
-/// Collects what columns hold.
+/// Collects a row's column values.
 private struct ValueCollector: FieldVisitor, ColumnWriter {
     typealias Failure = Never
 

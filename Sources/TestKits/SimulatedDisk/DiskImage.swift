@@ -1,11 +1,11 @@
 import Randomness
 
-/// The files of a disk that forgets what was not synced when the power goes: a pure value.
+/// A value-type model of a disk that loses unsynced data in a power cut.
 ///
-/// A file has two contents: what programs read, which is the system's page cache, and what the device holds. A
-/// process's death changes neither. A power cut leaves the device's, with each change since the last sync kept, dropped
-/// or torn on its own. When a sync fails the system gives up on the changes: programs still read them, but no later
-/// sync writes them; only what is written again is.
+/// A file has two contents: the page cache, which programs read, and the device. Killing a process changes neither. A
+/// power cut leaves the device's content, with each change since the last sync independently kept, dropped or torn.
+/// When a sync fails, the kernel gives up on the changes: programs still read them, but no later sync writes them
+/// unless they are rewritten.
 package struct DiskImage: Sendable {
     /// A change of one file that no sync has covered yet.
     private enum Change: Sendable {
@@ -15,13 +15,13 @@ package struct DiskImage: Sendable {
     }
 
     private struct File: Sendable {
-        /// What programs read.
+        /// The page cache, which programs read.
         var bytes: [UInt8] = []
         /// What the device holds.
         var stored: [UInt8] = []
         /// What a sync would write, oldest first.
         var pending: [Change] = []
-        /// Whether the folder is sure to list the file after a crash.
+        /// Whether the file's directory entry is durable.
         var isLinked = false
         /// The name it had when the folder was last synced, if that was another one.
         var formerPath: String?
@@ -89,15 +89,15 @@ package struct DiskImage: Sendable {
     }
 
     private mutating func change(_ path: String, _ change: Change) {
-        // Taken out meanwhile, so that its bytes are not copied.
+        // Removed temporarily, so that its bytes are not copied.
         guard var file = self.files.removeValue(forKey: path) else { return }
         Self.apply(change, to: &file.bytes)
         file.pending.append(change)
         self.files[path] = file
     }
 
-    /// Makes a file's bytes durable, and that its folder lists it. With `withFolder` all creations and deletions on the
-    /// disk so far become durable too, as by a sync of the folder.
+    /// Makes a file's bytes and directory entry durable. With `withFolder`, all creations and deletions so far become
+    /// durable too.
     package mutating func sync(_ path: String, withFolder: Bool = false) {
         if var file = self.files.removeValue(forKey: path) {
             for change in file.pending { Self.apply(change, to: &file.stored) }
@@ -113,7 +113,7 @@ package struct DiskImage: Sendable {
         }
     }
 
-    /// A sync of the file has failed: the device holds what `loss` leaves of it, and the rest will never be written.
+    /// Models a failed sync: the device keeps what `loss` leaves, and the rest is never written.
     package mutating func giveUp(_ path: String, _ loss: Loss) {
         guard var file = self.files.removeValue(forKey: path) else { return }
         var random = SplitMix64(seed: 0)
@@ -123,7 +123,7 @@ package struct DiskImage: Sendable {
         self.files[path] = file
     }
 
-    /// The system drops clean pages from its cache, so that programs read what the device holds; the size stays.
+    /// Evicts clean pages from the cache, so that programs read what the device holds. The size is unchanged.
     package mutating func dropCleanPages() {
         for path in self.paths {
             guard var file = self.files.removeValue(forKey: path) else { continue }
@@ -135,7 +135,7 @@ package struct DiskImage: Sendable {
         }
     }
 
-    /// Changes one bit, as decay does; nothing notices at this moment.
+    /// Silently flips one bit.
     package mutating func flipBit(of path: String, at bit: Int) {
         guard let count = self.files[path]?.bytes.count, bit / 8 < count else { return }
         self.files[path]?.bytes[bit / 8] ^= 1 << UInt8(bit % 8)
@@ -151,7 +151,7 @@ package struct DiskImage: Sendable {
     /// What a power cut does to changes that were not synced.
     package enum Loss: Sendable, Hashable {
         case losesAll
-        /// All that a sync would have written happens to be on the device already.
+        /// All unsynced changes happen to have reached the device.
         case losesNothing
         /// Each change is kept, lost or torn at sectors, by the seed; so later ones may survive earlier ones.
         case random(seed: UInt64)
@@ -222,7 +222,7 @@ package struct DiskImage: Sendable {
     }
 
     private static func extend(_ bytes: inout [UInt8], to size: Int) {
-        // An array of zeros is made at once; a repeated element is appended one by one where nothing is optimised.
+        // Appends an array, because unoptimised builds append a repeated element one at a time.
         if size > bytes.count { bytes += [UInt8](repeating: 0, count: size - bytes.count) }
     }
 

@@ -1,4 +1,4 @@
-/// What a disk was asked to do, in order, so that a test can cut the power after every single step.
+/// A log of disk operations, so that a test can cut the power after each one.
 package struct DiskRecording: Sendable {
     package enum Operation: Sendable, Hashable {
         case create(String)
@@ -6,7 +6,7 @@ package struct DiskRecording: Sendable {
         case truncate(String, size: Int)
         case extend(String, size: Int)
         case sync(String, withFolder: Bool)
-        /// A sync failed, and the system gave up on what it should have written.
+        /// A sync failed, and the kernel gave up on the dirty pages.
         case giveUp(String, DiskImage.Loss)
         case delete(String, isDurable: Bool)
         case rename(String, to: String)

@@ -5,7 +5,7 @@ import CSQLite
 struct FileLocks {
     /// The lock level of every open handle that holds one.
     private var levels: [Int: Int32] = [:]
-    /// Shared-memory locks: who holds each slot, and whether alone.
+    /// Shared-memory locks: the shared and exclusive holders of each slot.
     private var sharedSlots = [Set<Int>](repeating: [], count: Int(SQLITE_SHM_NLOCK))
     private var exclusiveSlots = [Int?](repeating: nil, count: Int(SQLITE_SHM_NLOCK))
     /// Shared memory, the same for all handles.
@@ -24,7 +24,7 @@ struct FileLocks {
             default: others == SQLITE_LOCK_NONE
             }
         guard isFree else {
-            // Whoever waits for the others to go keeps new ones out.
+            // A pending writer keeps new readers out.
             if level == SQLITE_LOCK_EXCLUSIVE, others <= SQLITE_LOCK_SHARED {
                 self.levels[handle] = SQLITE_LOCK_PENDING
             }
@@ -65,7 +65,7 @@ struct FileLocks {
         return SQLITE_OK
     }
 
-    /// The memory of a region, made if that is asked for.
+    /// The memory of a region, created if `extends` is set.
     mutating func region(_ number: Int, bytes: Int, extends: Bool) -> SharedRegion? {
         if number >= self.regions.count, !extends { return nil }
         while number >= self.regions.count { self.regions.append(SharedRegion(bytes: bytes)) }
@@ -74,16 +74,16 @@ struct FileLocks {
 
     mutating func removeRegions() { self.regions = [] }
 
-    /// A handle is closed: all that it holds is given back.
+    /// Releases all locks of a closed handle.
     mutating func close(_ handle: Int) {
         self.levels[handle] = nil
         _ = self.lockShared(handle, 0..<Int(SQLITE_SHM_NLOCK), SQLITE_SHM_UNLOCK)
     }
 }
 
-/// A piece of memory that all connections to one file share, given back with its last user.
+/// A memory region shared by all connections to one file, freed with its last user.
 ///
-/// `@unchecked Sendable`: the address never changes; SQLite guards what lies there by the slots above.
+/// `@unchecked Sendable`: the address never changes, and SQLite guards the contents with the slots above.
 final class SharedRegion: @unchecked Sendable {
     let memory: UnsafeMutableRawPointer
 

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What a program does to files beside SQLite, step by step, so that a power cut can come between the steps.
+/// File operations outside SQLite, in separate steps so that a power cut can fall between them.
 extension SimulatedDisk {
     /// Makes a file, or empties it, and writes its bytes; none of it is durable before `sync(_:)`.
     package func create(_ path: String, with bytes: [UInt8]) {
@@ -11,7 +11,7 @@ extension SimulatedDisk {
         }
     }
 
-    /// Makes a file durable, and that its folder lists it.
+    /// Makes a file and its directory entry durable.
     package func sync(_ path: String) { self.state.withLock { $0.perform(.sync(path, withFolder: true)) } }
 
     /// Removes a file; without a sync of the folder it may come back after a power cut.
@@ -19,8 +19,8 @@ extension SimulatedDisk {
         self.state.withLock { $0.perform(.delete(path, isDurable: isDurable)) }
     }
 
-    /// Calls `hook` before every operation of SQLite's, on its thread and without a lock: it may take its time, as a
-    /// slow device does.
+    /// Calls `hook` before every SQLite operation, on its thread and without a lock, so it may block like a slow
+    /// device.
     package func setHook(_ hook: (@Sendable (OperationKind) -> Void)?) { self.state.withLock { $0.hook = hook } }
 
     func callHook(_ kind: OperationKind) { self.state.withLock { $0.hook }?(kind) }

@@ -1,8 +1,8 @@
 import Synchronization
 
 extension SimulatedDisk {
-    /// Lets the power go after so many more changes and syncs: from then on every operation fails and changes nothing,
-    /// so that `afterPowerCut` shows what a cut in the middle of the work left.
+    /// Cuts the power after this many more changes and syncs. Every later operation fails without effect, so
+    /// `afterPowerCut` shows what a cut in the middle of the work leaves.
     package func cutPower(after operations: Int) {
         self.state.withLock { state in
             state.operationsLeft = operations
@@ -21,7 +21,7 @@ extension SimulatedDisk {
         }
     }
 
-    /// Kills the process within a sync, before that has any effect, after so many that are done.
+    /// Kills the process during a sync, before it has any effect, after this many successful ones.
     package func killProcess(inSyncAfter syncs: Int) {
         self.state.withLock { state in
             state.syncsLeft = syncs
@@ -29,26 +29,26 @@ extension SimulatedDisk {
         }
     }
 
-    /// Whether an end is going to come, or has come.
+    /// Whether a power cut or kill is scheduled or has happened.
     package var isEnding: Bool {
         self.state.withLock { $0.operationsLeft != nil || $0.syncsLeft != nil || $0.isOff }
     }
 
-    /// Whether an operation has met the end.
+    /// Whether the power cut or kill has happened.
     package var isOff: Bool { self.state.withLock { $0.isOff } }
 
-    /// What the end is, if there is one.
+    /// The kind of interruption, if one is scheduled.
     package var ending: Ending { self.state.withLock { $0.ending } }
 
-    /// Whether a sync was answered with an error: the process that asked for it must end.
+    /// Whether a sync has failed, after which the process must exit.
     package var hasFailedSync: Bool { self.state.withLock { $0.hasFailedSync } }
 
-    /// Lets the disk answer syncs without doing them, as some devices do; only for tests of tests.
+    /// Makes the disk acknowledge syncs without performing them, as some devices do. Used to validate the tests.
     package func ignoreSyncs() { self.state.withLock { $0.ignoresSyncs = true } }
 
-    /// Writes a whole file in pieces and syncs it with its folder, as a program beside SQLite does.
+    /// Writes a whole file in chunks outside SQLite, and syncs it and its folder.
     ///
-    /// - Returns: false when the disk failed on the way; what is there then is unknown.
+    /// - Returns: false if the disk failed meanwhile; the file's content is then unknown.
     package func store(_ bytes: [UInt8], as path: String) -> Bool {
         self.state.withLock { state in
             state.perform(.create(path))
@@ -68,7 +68,7 @@ extension SimulatedDisk {
         }
     }
 
-    /// Removes a file for good.
+    /// Removes a file durably.
     package func remove(_ path: String) {
         self.state.withLock { $0.perform(.delete(path, isDurable: true)) }
     }

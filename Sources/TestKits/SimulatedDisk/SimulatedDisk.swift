@@ -2,14 +2,14 @@ import CSQLite
 import Randomness
 import Synchronization
 
-/// A disk in memory that SQLite uses like a real one, under a name of its own (`Database`'s option `vfs`). It can lose
-/// power, fill up, fail and be recorded.
+/// An in-memory disk that SQLite uses as a named VFS (`Database`'s option `vfs`). It can lose power, fill up, fail and
+/// be recorded.
 ///
-/// `@unchecked Sendable`: `state` is behind a mutex; the memory of the interface is written once, in `init`.
+/// `@unchecked Sendable`: `state` is behind a mutex, and the VFS struct is written only in `init`.
 package final class SimulatedDisk: @unchecked Sendable {
     package enum OperationKind: Sendable, Hashable {
         case read, write, sync, truncate
-        /// Making, naming and removing files, but for SQLite's.
+        /// Creating, renaming and removing files outside SQLite.
         case list
     }
 
@@ -20,7 +20,7 @@ package final class SimulatedDisk: @unchecked Sendable {
         case full
     }
 
-    /// How the work on a disk ends.
+    /// How the work on a disk is interrupted.
     package enum Ending: Sendable, Hashable {
         /// What was not synced may be gone.
         case powerCut
@@ -33,25 +33,25 @@ package final class SimulatedDisk: @unchecked Sendable {
         var recording: DiskRecording?
         var faults: [OperationKind: (after: Int, fault: Fault)] = [:]
         var capacityBytes: Int?
-        /// Changes and syncs that still reach the disk before the end; nil is without end.
+        /// Changes and syncs that still reach the disk before the interruption; nil for no limit.
         var operationsLeft: Int?
-        /// Syncs that are still done before the process is killed within the next one; nil is without end.
+        /// Syncs that still succeed before the process is killed during the next; nil for no limit.
         var syncsLeft: Int?
-        /// What the end is, once one is to come.
+        /// The kind of interruption, once one is scheduled.
         var ending = Ending.powerCut
         var isOff = false
-        /// What a sync that fails leaves on the device of what it should have written.
+        /// How much of its data a failed sync leaves on the device.
         var lossOfFailedSyncs = DiskImage.Loss.losesAll
-        /// A sync was answered with an error.
+        /// A sync has failed.
         var hasFailedSync = false
-        /// Syncs are answered and not done: a lying disk.
+        /// Syncs are acknowledged but not performed.
         var ignoresSyncs = false
         var random: SplitMix64
         /// Milliseconds since the Unix epoch, as SQLite's own functions see them.
         var milliseconds: Int64 = 0
         var counts: [OperationKind: Int] = [:]
         var locks: [String: FileLocks] = [:]
-        /// Names that somebody keeps the others from.
+        /// The names that are locked.
         var held: Set<String> = []
         var hook: (@Sendable (OperationKind) -> Void)?
     }
@@ -87,15 +87,15 @@ package final class SimulatedDisk: @unchecked Sendable {
         self.cName.deallocate()
     }
 
-    // MARK: What a test or a simulation does
+    // MARK: Controls for tests and simulations
 
     /// The disk as programs see it now.
     package var image: DiskImage { self.state.withLock { $0.image } }
 
-    /// What is found after a power cut now; this disk itself goes on, for the old process does not exist any more.
+    /// The files as a power cut now would leave them. This disk itself is unchanged.
     package func afterPowerCut(_ loss: DiskImage.Loss) -> DiskImage { self.image.afterPowerCut(loss) }
 
-    /// Begins to record what the disk is asked to do.
+    /// Starts recording the disk's operations.
     package func startRecording() { self.state.withLock { $0.recording = DiskRecording(start: $0.image) } }
 
     /// Everything recorded so far.
@@ -104,8 +104,8 @@ package final class SimulatedDisk: @unchecked Sendable {
     /// The number of operations recorded so far: a mark for what has been acknowledged.
     package var recordedCount: Int { self.state.withLock { $0.recording?.operations.count ?? 0 } }
 
-    /// Lets operations of a kind fail, after some more that work, until `heal()`. After a sync that failed the system
-    /// has given up on what was written (`DiskImage.giveUp`).
+    /// Makes operations of a kind fail after some more successes, until `heal()`. A failed sync gives up on the written
+    /// data (`DiskImage.giveUp`).
     package func fail(_ kind: OperationKind, with fault: Fault = .ioError, after successes: Int = 0) {
         self.state.withLock { $0.faults[kind] = (successes, fault) }
     }
@@ -118,7 +118,7 @@ package final class SimulatedDisk: @unchecked Sendable {
         }
     }
 
-    /// Ends all faults and bounds.
+    /// Removes all faults and limits.
     package func heal() {
         self.state.withLock { state in
             state.faults = [:]
@@ -131,7 +131,7 @@ package final class SimulatedDisk: @unchecked Sendable {
 
     package func flipBit(of path: String, at bit: Int) { self.state.withLock { $0.image.flipBit(of: path, at: bit) } }
 
-    /// Removes a file, as a program does beside SQLite; the folder is synced.
+    /// Removes a file outside SQLite, and syncs the folder.
     package func delete(_ path: String) { self.state.withLock { $0.perform(.delete(path, isDurable: true)) } }
 
     /// Sets what SQLite's date functions see.
@@ -144,7 +144,7 @@ package final class SimulatedDisk: @unchecked Sendable {
 }
 
 extension SimulatedDisk.State {
-    /// Counts the operation; answers with the fault that meets it, if any.
+    /// Counts the operation, and returns the fault that hits it, if any.
     mutating func begin(_ kind: SimulatedDisk.OperationKind) -> SimulatedDisk.Fault? {
         self.counts[kind, default: 0] += 1
         if self.isOff { return .ioError }

@@ -13,7 +13,7 @@ final class SimulatedFile {
     /// that a deleted journal could come back and undo what was committed after it.
     private var syncsFolder: Bool
     private var keepsWriteAheadFile: Int32 = 0
-    /// Keeps the memory alive that SQLite has addresses of.
+    /// Keeps alive the memory that SQLite has pointers to.
     private var regions: [SharedRegion] = []
 
     private init(_ disk: SimulatedDisk, path: String, number: Int, deletesOnClose: Bool, syncsFolder: Bool) {

@@ -1,8 +1,8 @@
 package import StorageFiles
 import Synchronization
 
-/// A folder on a simulated disk, for stores that write their files themselves. Their operations meet the same faults
-/// and ends as SQLite's.
+/// A folder on a simulated disk, for stores that manage their own files. Their operations are subject to the same
+/// faults and interruptions as SQLite's.
 package final class SimulatedFolder: StorageFolder {
     package let path: String
     private let disk: SimulatedDisk
@@ -123,8 +123,8 @@ private final class OpenFile: StorageFile {
 }
 
 extension SimulatedDisk {
-    /// Does something to the disk unless a fault or the end comes first. `path` is the file that it is about: a sync
-    /// that fails gives up on it, and a write or a reservation must leave room for it up to `end`.
+    /// Performs an operation unless a fault or an interruption comes first. `path` is the affected file: a failed sync
+    /// gives up on it, and a write or reservation needs space for it up to `end`.
     fileprivate func perform<Value: Sendable>(
         _ kind: OperationKind,
         _ operation: String,

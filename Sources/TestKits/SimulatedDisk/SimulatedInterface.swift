@@ -2,8 +2,8 @@ import CSQLite
 import Randomness
 import Synchronization
 
-/// SQLite's file system interface ("The OS backend (VFS) to SQLite") over a `SimulatedDisk`. C functions cannot capture
-/// anything: the disk stands in the interface's `pAppData`, the handle in each file.
+/// An SQLite VFS ("The OS backend (VFS) to SQLite") over a `SimulatedDisk`. C functions cannot capture context, so the
+/// disk is in the VFS's `pAppData` and the handle in each file struct.
 enum SimulatedInterface {
     private static let pathBytesLimit: Int32 = 512
 
@@ -30,7 +30,7 @@ enum SimulatedInterface {
             guard let disk = SimulatedInterface.disk(interface), let path else { return SQLITE_IOERR }
             let name = String(cString: path)
             let contents = disk.state.withLock { $0.image.contents(of: name)?.count }
-            // Like the usual interface: a database file exists only if there is something in it.
+            // As in the default VFS, a database file exists only if it is not empty.
             let exists = flags == SQLITE_ACCESS_EXISTS ? (contents ?? 0) > 0 : contents != nil
             result?.pointee = exists ? 1 : 0
             return SQLITE_OK

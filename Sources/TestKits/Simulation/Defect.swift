@@ -1,6 +1,6 @@
 package import RaftCore
 
-/// A classic mistake, planted to prove that the default scenario finds it.
+/// A classic bug, injected to prove that the default scenario finds it.
 package enum Defect: String, CaseIterable, Hashable, Sendable {
     // In the consensus core.
     case voteNotPersisted = "vote-not-persisted"
@@ -21,9 +21,9 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
     case staleTermsAccepted = "stale-terms-accepted"
     // In the host.
     case noSync = "no-sync"
-    /// What is read at open counts as synced.
+    /// Data read at open is assumed to be synced.
     case cacheTrustedAtOpen = "cache-trusted-at-open"
-    /// What is read at open is synced, but not written again: pages that the system gave up on stay lost.
+    /// Data read at open is synced but not rewritten, so pages that the kernel gave up on stay lost.
     case givenUpPagesTrusted = "given-up-pages-trusted"
     case appliedIndexApart = "applied-index-apart"
     case identityReused = "identity-reused"
@@ -33,39 +33,39 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
     case dispatchesBeforeCommit = "dispatches-before-commit"
     case wallClockTime = "wall-clock-time"
     case unboundedInstances = "unbounded-instances"
-    // In the state machine and its answers.
+    // In the state machine and its responses.
     case sessionsLostInSnapshot = "sessions-lost-in-snapshot"
     case noDeduplication = "no-deduplication"
     case answersBeforeCommit = "answers-before-commit"
     case deposedLeaderAnswers = "deposed-leader-answers"
     case staleReadAfterPause = "stale-read-after-pause"
     case readsBeforeApplied = "reads-before-applied"
-    // In what whole nodes promise about repeated requests.
+    // In how whole nodes handle repeated requests.
     case keysDroppedEarly = "keys-dropped-early"
     case deploymentsForgotten = "deployments-forgotten"
     case activationsRepeatedBlindly = "activations-repeated-blindly"
     case awaitedResultsDropped = "awaited-results-dropped"
-    // In how whole nodes keep their deadlines, their turns and what they know of each other.
+    // In how whole nodes handle deadlines, scheduling and their knowledge of each other.
     case deadlinesWaitForDisk = "deadlines-wait-for-disk"
     case batchesWithoutEnd = "batches-without-end"
     case crashMarksForgottenEarly = "crash-marks-forgotten-early"
     case promotionInOneGroup = "promotion-in-one-group"
     case logCutUnderSnapshot = "log-cut-under-snapshot"
     case gapInEventStream = "gap-in-event-stream"
-    // In how whole nodes settle whose state is right.
+    // In how whole nodes decide whose state is correct.
     case leaderDigestIsTruth = "leader-digest-is-truth"
     case damagedStateServes = "damaged-state-serves"
     case repairedStateNotCompared = "repaired-state-not-compared"
     case voidsWithoutMajority = "voids-without-majority"
     case checkVotesCountedTwice = "check-votes-counted-twice"
     case pageSumsSkipped = "page-sums-skipped"
-    // In what several groups do together.
+    // In the cooperation of several groups.
     case addedGroupsNotSearched = "added-groups-not-searched"
-    /// Each group looks for the place of a cursor as if the row were its own.
+    /// Each group resolves a cursor as if the row were its own.
     case cursorsOfOneGroup = "cursors-of-one-group"
     case lastOccurrenceDropped = "last-occurrence-dropped"
 
-    /// Those that only a host of whole nodes can make.
+    /// The defects that need a simulation of whole nodes.
     package static let ofWholeNodes: Set<Defect> = [
         .dispatchesBeforeCommit, .wallClockTime, .keysDroppedEarly, .deploymentsForgotten,
         .activationsRepeatedBlindly, .awaitedResultsDropped, .givenUpPagesTrusted, .unboundedInstances,
@@ -75,7 +75,7 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
         .cursorsOfOneGroup, .lastOccurrenceDropped,
     ]
 
-    /// What it switches on in the core; empty for a defect of the host.
+    /// The bugs that it injects into the core; empty for a defect of the host.
     package var planted: PlantedDefects {
         switch self {
         case .voteNotPersisted: .voteNotPersisted
@@ -100,6 +100,6 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
 }
 
 extension Set<Defect> {
-    /// What is switched on in the core.
+    /// The bugs that are injected into the core.
     package var planted: PlantedDefects { self.reduce(into: []) { $0.formUnion($1.planted) } }
 }

@@ -1,4 +1,4 @@
-/// What is going to happen, by time; among equal times in the order in which it was planned.
+/// A priority queue of events by time. Events with equal times keep their scheduling order.
 package struct EventQueue<Event> {
     private struct Item {
         var time: Int
@@ -13,7 +13,7 @@ package struct EventQueue<Event> {
 
     package var isEmpty: Bool { self.heap.isEmpty }
 
-    /// Plans an event.
+    /// Schedules an event.
     package mutating func plan(_ event: Event, at time: Int) {
         self.planned += 1
         self.heap.append(Item(time: time, order: self.planned, event: event))
@@ -26,7 +26,7 @@ package struct EventQueue<Event> {
         }
     }
 
-    /// Takes the earliest event.
+    /// Removes and returns the earliest event.
     package mutating func next() -> (time: Int, event: Event)? {
         guard let first = self.heap.first else { return nil }
         let last = self.heap.removeLast()

@@ -8,7 +8,7 @@ package protocol CheckedServer {
     var node: RaftNode? { get }
     /// Where the log on its disk begins.
     var firstIndex: LogIndex { get }
-    /// Whether the entry is on this server's disk, or a snapshot that stands for it.
+    /// Whether the entry, or a snapshot that covers it, is on this server's disk.
     func hasDurable(_ id: EntryID) -> Bool
 }
 
@@ -67,7 +67,7 @@ package struct SafetyChecker {
     /// The term of an entry that was committed anywhere.
     package func committedTerm(at index: LogIndex) -> Term? { self.committed[index]?.term }
 
-    /// A new life may know less than the one before, but not less than what was durable.
+    /// A restarted node may have lost volatile state, but nothing durable.
     package mutating func restarted(_ node: RaftNode) {
         self.commits[node.id] = nil
         self.leading[node.id] = nil
@@ -77,7 +77,7 @@ package struct SafetyChecker {
         }
     }
 
-    /// Looks at one server after a step.
+    /// Checks one server after a step.
     package mutating func check<Server: CheckedServer>(_ server: Server, among servers: [Server]) {
         guard var node = server.node else { return }
         let id = server.id
@@ -98,7 +98,7 @@ package struct SafetyChecker {
 
     /// A leader commits only by an entry of its own term; those before it follow (Raft paper, section 5.4.2).
     private mutating func checkCommitRule(_ node: RaftNode) {
-        // What it learned as a follower, or in the step that made it a leader, is not its own doing.
+        // Ignore what it learned as a follower, or in the step that made it leader.
         guard node.role == .leader, self.leading[node.id]?.term == node.term else { return }
         guard let term = node.entryTerm(at: node.commitIndex) else { return }
         if term != node.term {
@@ -116,7 +116,8 @@ package struct SafetyChecker {
         }
         self.leaders[node.term] = node.id
         self.elections += 1
-        // Else a crash takes the term back, and the next life may lead the same term with other entries.
+        // Otherwise a crash could lose the term, and after a restart it could lead the same term with different
+        // entries.
         if self.votes[node.id]?[node.term] != node.id {
             self.report("a leader's own vote is durable: \(node.id) leads term \(node.term) without")
         }
@@ -161,7 +162,7 @@ package struct SafetyChecker {
         if durable != .won { self.report("committed is durable on a quorum: \(last) by \(node.id) is not") }
     }
 
-    /// Looks at entries a server is about to write: one place and term has one content and one predecessor.
+    /// Checks entries that a server is about to write: an index and term determine the content and the predecessor.
     package mutating func appended(
         _ entries: [LogEntry],
         by node: RaftNode?,
@@ -182,7 +183,7 @@ package struct SafetyChecker {
         }
     }
 
-    /// Looks at an entry that is about to be applied: it must be the one that was committed, and what was proposed.
+    /// Checks an entry that is about to be applied: it must be the one that was committed, and what was proposed.
     package mutating func applying(_ entry: LogEntry, by id: NodeID) {
         if let committed = self.committed[entry.index], committed.term != entry.term {
             self.report("state machine safety: \(id) applies \(entry.id), committed was term \(committed.term)")
@@ -192,7 +193,7 @@ package struct SafetyChecker {
         }
     }
 
-    /// Looks at a state machine after it applied an entry or installed a snapshot.
+    /// Checks a state machine after it applied an entry or installed a snapshot.
     package mutating func applied(
         at index: LogIndex,
         digest: UInt64,
@@ -208,7 +209,7 @@ package struct SafetyChecker {
         }
     }
 
-    /// Looks at a hard state that was made durable: a node votes once in a term, for ever.
+    /// Checks a persisted hard state: a node never votes twice in a term.
     package mutating func persisted(_ hardState: HardState, by node: NodeID) {
         if hardState.term < self.durableTerms[node] ?? .zero {
             self.report("monotonic terms: \(node) stores term \(hardState.term)")
@@ -221,7 +222,7 @@ package struct SafetyChecker {
         self.votes[node, default: [:]][hardState.term] = vote
     }
 
-    /// Looks at a message on its way: votes are given once a term, and only a leader sends entries.
+    /// Checks a sent message: one vote per term, and only a leader sends entries.
     package mutating func sent(_ message: RaftMessage) {
         switch message.body {
         case .voteResponse(let response) where response.phase == .vote && response.isGranted:
@@ -238,7 +239,7 @@ package struct SafetyChecker {
         }
     }
 
-    /// Looks at a read that may be served: it sees all that was committed anywhere when it was asked.
+    /// Checks a read that may be served: it sees all that was committed anywhere when it was asked.
     package mutating func served(_ read: ReadState, askedAt commit: LogIndex, by node: NodeID) {
         if read.index < commit {
             self.report("linearizable reads: \(node) serves one at \(read.index), asked when \(commit) was committed")

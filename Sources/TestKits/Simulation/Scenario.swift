@@ -1,4 +1,4 @@
-/// Something that goes wrong in a simulated world, or that operators do to it. A scenario may add kinds of its own.
+/// A fault or an operator action in a simulation. A scenario may add kinds of its own.
 package struct FaultKind: RawRepresentable, Hashable, Comparable, Sendable {
     package let rawValue: String
 
@@ -27,7 +27,7 @@ package struct FaultKind: RawRepresentable, Hashable, Comparable, Sendable {
     package static let diskFull = Self("disk-full")
     package static let diskLoss = Self("disk-loss")
     package static let bitFlip = Self("bit-flip")
-    /// The device refuses a sync, and the system gives up on what was to be written.
+    /// A sync fails, and the kernel gives up on the dirty pages.
     package static let syncFailure = Self("sync-failure")
     // What operators and hosts do at any moment.
     package static let membership = Self("membership")
@@ -36,26 +36,26 @@ package struct FaultKind: RawRepresentable, Hashable, Comparable, Sendable {
     package static let election = Self("election")
 }
 
-/// How a run differs from what its seed says: for proving the tester, and for shrinking a failure.
+/// Overrides for a seed's parameters, used to validate the simulator and to shrink a failure.
 package struct ScenarioOptions: Sendable {
-    /// Mistakes to make on purpose.
+    /// The bugs to inject.
     package var defects: Set<Defect> = []
     package var disabledFaults: Set<FaultKind> = []
-    /// Injected faults after which there are no more; nil is no bound. Chances of the network do not count.
+    /// The maximum number of injected faults; nil for no limit. Random network faults do not count.
     package var faultLimit: Int?
     /// Simulated milliseconds with faults; nil leaves it to the scenario.
     package var faultyTime: Int?
-    /// How many groups keep instances in a world of whole nodes; nil leaves it to the seed.
+    /// The number of instance groups in a simulation of whole nodes; nil leaves it to the seed.
     package var groups: Int?
-    /// How many of those are added while the world runs. With any number, 0 included, clients search over all groups
-    /// and the start timer repeats.
+    /// How many of those are added during the run. With any number, 0 included, clients search over all groups and the
+    /// start timer repeats.
     package var addedGroups: Int?
 
     package init() {}
 
 }
 
-/// What came of the commands of simulated clients.
+/// The outcomes of the simulated clients' commands.
 package struct CommandCounts: Hashable, Sendable {
     package var ok = 0
     package var failed = 0
@@ -67,11 +67,11 @@ package struct CommandCounts: Hashable, Sendable {
 /// What a run did and found.
 package struct ScenarioReport: Sendable {
     package var seed: UInt64
-    /// The digest of the run's course.
+    /// A hash of the run's events.
     package var trace: UInt64 = 0
-    /// What went wrong, with the time; empty for a sound run.
+    /// The violations, with their times; empty if the run passed.
     package var violations: [String] = []
-    /// Objects whose history was too long to decide about.
+    /// Objects whose linearizability check hit the step limit.
     package var undecided = 0
     /// Simulated milliseconds.
     package var simulatedTime = 0
@@ -105,20 +105,20 @@ package struct ScenarioReport: Sendable {
     }
 }
 
-/// A kind of world that can be run from a seed.
+/// A simulation that can be run from a seed.
 package protocol Scenario: Sendable {
     /// The name by which the tool runs it.
     var name: String { get }
     /// One line for the list of scenarios.
     var summary: String { get }
-    /// The mistakes it has to find, in a fixed order.
+    /// The injected bugs that it must find, in a fixed order.
     var defects: [Defect] { get }
     /// Runs one seed. The same seed and options give the same report in every process and build.
     func run(seed: UInt64, options: ScenarioOptions) -> ScenarioReport
 }
 
 extension Scenario {
-    /// All but those that only a host of whole nodes can make.
+    /// All except those that need a simulation of whole nodes.
     package var defects: [Defect] {
         Defect.allCases.filter { !Defect.ofWholeNodes.contains($0) }
     }
@@ -127,7 +127,7 @@ extension Scenario {
 /// All scenarios, by name.
 package enum Scenarios {
     package static let all: [any Scenario] = [KeyValueScenario(), RaftScenario()]
-    /// The one that has to find every planted defect.
+    /// The scenario that must find every injected bug.
     package static let standard: any Scenario = KeyValueScenario()
 
     package static func named(_ name: String) -> (any Scenario)? { self.all.first { $0.name == name } }

@@ -1,10 +1,10 @@
-/// Makes a failing run smaller where that is cheap: kinds of faults that are not needed, a shorter time, fewer faults.
+/// Shrinks a failing run where that is cheap: fewer kinds of faults, a shorter time, fewer faults.
 ///
-/// A smaller run takes another course, so each attempt is a new run; it counts if it fails in any way.
+/// A smaller run takes a different course, so each attempt is a new run and counts if it fails in any way.
 package struct Shrinker {
     private let scenario: any Scenario
     private let seed: UInt64
-    /// Runs that may still be made.
+    /// The remaining number of runs.
     private var attempts: Int
 
     package init(_ scenario: any Scenario, seed: UInt64, attempts: Int = 80) {
@@ -45,7 +45,7 @@ package struct Shrinker {
 }
 
 extension ScenarioOptions {
-    /// The options of the tool that repeat a run, in a fixed order.
+    /// The command-line arguments that reproduce a run, in a fixed order.
     package var arguments: [String] {
         var arguments: [String] = []
         for defect in self.defects.sorted(by: { $0.rawValue < $1.rawValue }) {

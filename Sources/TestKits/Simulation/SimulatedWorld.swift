@@ -1,13 +1,13 @@
-/// A seeded world on one thread: whatever happens in it is an event with a time.
+/// A deterministic, single-threaded discrete-event simulation.
 package protocol SimulatedWorld {
     associatedtype Event
 
-    /// What is going to happen.
+    /// The scheduled events.
     var queue: EventQueue<Event> { get set }
     /// Milliseconds since the beginning.
     var now: Int { get set }
     var report: ScenarioReport { get set }
-    /// Whether a property does not hold any more, so that there is no point in going on.
+    /// Whether a property has been violated, which ends the run.
     var hasViolation: Bool { get }
     /// How many events a run may have.
     static var eventLimit: Int { get }

@@ -1,4 +1,4 @@
-/// A digest of everything that happened, in order: equal for two runs if and only if they took the same course.
+/// A hash of all events in order, used to check that two runs took the same course.
 package struct TraceHash: Hashable, Sendable {
     package private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 

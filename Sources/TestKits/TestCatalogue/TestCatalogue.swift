@@ -20,7 +20,7 @@ extension Catalogue {
         .subscriptions, .objects, .plugins,
     ])
 
-    /// Those of the simulator. Even an empty table changes what is written to disk, and so the course of every seed.
+    /// The simulator's modules. Even an empty table changes what is written to disk, and so the course of every seed.
     package static let simulated = Catalogue([
         .processEngine, .services, .clusterState, .alarms, .identity, .runners, .schedules, .objects,
     ])

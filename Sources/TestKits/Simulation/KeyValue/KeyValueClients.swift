@@ -12,14 +12,15 @@ struct ClientRequest {
     var input: RegisterInput<UInt64>
 }
 
-/// What a server says to one attempt.
+/// A server's response to one attempt.
 enum ServerAnswer {
     case done(RegisterOutput<UInt64>)
     /// This attempt has no effect and never will.
     case refused(leader: NodeID?)
 }
 
-/// A client with one operation at a time, which it sends again under the same number until it is answered or gives up.
+/// A client with one operation at a time, which it retries with the same sequence number until it gets a response or
+/// gives up.
 struct SimulatedClient {
     struct Current {
         var input: RegisterInput<UInt64>
@@ -68,7 +69,7 @@ extension KeyValueSimulation {
         self.attempt(number)
     }
 
-    /// A time that tells apart what happens in the same millisecond.
+    /// A logical time that orders events within the same millisecond.
     func moment() -> Int64 { Int64(self.report.events) }
 
     private mutating func attempt(_ number: Int) {
@@ -85,7 +86,7 @@ extension KeyValueSimulation {
         )
         let server = self.target(of: number, isRead: current.input == .read)
         self.queue.plan(.attemptTimeout(request), at: self.now + self.options.attemptTime)
-        // A connection loses what is sent, but never repeats it.
+        // A connection may lose a request, but never duplicates it.
         guard !self.happens(self.options.lossChance / 4) else { return }
         self.queue.plan(.request(request, to: server), at: self.now + self.draw(self.options.clientLatency))
     }
@@ -136,7 +137,7 @@ extension KeyValueSimulation {
                 self.goOn(request.client, current)
                 return
             }
-            // The next attempt follows soon; the timeout of this one is void then.
+            // Retry soon; this attempt's timeout is then ignored.
             let wait = 1 + self.random.next(below: 20)
             self.queue.plan(.again(client: request.client, request.sequence, request.attempt), at: self.now + wait)
         }
@@ -172,7 +173,7 @@ extension KeyValueSimulation {
         self.queue.plan(.act(client: number), at: self.now + 1 + self.random.next(below: self.options.thinkTime))
     }
 
-    /// At the end: what is still under way may or may not have had an effect.
+    /// Ends the operations still in progress with an unknown outcome.
     mutating func abandonOperations() {
         for number in self.clients.indices where self.clients[number].current != nil { self.finish(number, .unknown) }
     }

@@ -1,6 +1,6 @@
 import Randomness
 
-/// The circumstances of one run, drawn from its seed: each run has other faults, so that runs differ in kind.
+/// The parameters of one run, drawn from its seed so that runs differ in their kinds of faults.
 struct KeyValueOptions {
     var seed: UInt64
     var initialVoters: Int
@@ -11,7 +11,7 @@ struct KeyValueOptions {
     var keys: Int
     /// Whether log and state are the real ones on a simulated disk instead of modelled.
     var usesRealFiles: Bool
-    /// The answers of the disk are sometimes late, as with a busy thread.
+    /// Disk acknowledgements are sometimes late, as with a busy thread.
     var lateAcknowledgements: Bool
 
     // Milliseconds.
@@ -34,9 +34,9 @@ struct KeyValueOptions {
     var longDelayChance: Int
     var crashAtWriteChance: Int
     var readChance: Int
-    /// Clock rates: percent of the right length of a tick.
+    /// Clock rates, as a percentage of the nominal tick length.
     var clockRates: ClosedRange<Int>
-    /// Commits between two that are synced, on average.
+    /// The average number of commits between two synced ones.
     var commitsBetweenSyncs: Int
 
     var weights: [(kind: FaultKind, weight: Int)]
@@ -47,13 +47,13 @@ struct KeyValueOptions {
     var maxApplyingBytes: Int
     var defects: Set<Defect>
 
-    /// Every so many seeds use the real files, which cost much more time.
+    /// One seed in this many uses the real files, which are much slower.
     static let realFilesPeriod: UInt64 = 16
 
     init(seed: UInt64, _ options: ScenarioOptions) {
         var random = SplitMix64(seed: seed ^ 0x4B65_7956_616C_7565)
         func range(_ lowest: Int, _ highest: Int) -> Int { lowest + random.next(below: highest - lowest + 1) }
-        /// Nothing in some of the runs, otherwise up to a bound.
+        /// Zero in some runs, otherwise up to a bound.
         func sometimes(_ highest: Int) -> Int { range(0, 2) == 0 ? 0 : range(1, highest) }
         self.seed = seed
         self.usesRealFiles = seed % Self.realFilesPeriod == 0
@@ -97,7 +97,7 @@ struct KeyValueOptions {
         self.disable(options.disabledFaults)
     }
 
-    /// A healed world is fast: disks and network answer well within an election timeout.
+    /// After healing, disks and network respond well within an election timeout.
     mutating func heal() {
         self.latency = 1...5
         self.diskLatency = 0...3

@@ -1,22 +1,22 @@
 import Identifiers
 import RaftCore
 
-/// One server: its files, the process that runs on them, and what it has promised to answer.
+/// One server: its files, its process and its pending requests.
 struct KeyValueServer: CheckedServer {
     let id: NodeID
     var disk: ServerDisk
     /// Nil while the server is down.
     var node: RaftNode?
-    /// Counts starts; what was planned for an earlier life is void.
+    /// Counts starts; events scheduled for an earlier process are ignored.
     var life = 0
     /// The files are gone: the server never comes back under this identifier.
     var isRetired = false
-    /// Bits were flipped that nobody has noticed yet.
+    /// Bits were flipped and this has not been detected yet.
     var hasDecayed = false
     var isFull = false
 
     // Time.
-    /// Percent of the right length of a tick.
+    /// A percentage of the nominal tick length.
     var clockRate = 100
     /// The process does not run until then.
     var pausedUntil = 0
@@ -24,7 +24,7 @@ struct KeyValueServer: CheckedServer {
 
     // Work handed out by the core.
     var appendQueue: [StorageAppend] = []
-    /// Work that is durable and whose acknowledgement is under way.
+    /// Work that is durable and whose acknowledgement is in progress.
     var acknowledging: [StorageAppend] = []
     var applyQueue: [StorageApply] = []
 
@@ -43,8 +43,8 @@ struct KeyValueServer: CheckedServer {
 
     var firstIndex: LogIndex { self.disk.firstIndex }
 
-    /// What a retired server held counts as held: it was durable when others relied on it, and the atlas of faults sees
-    /// to it that another copy is left.
+    /// A retired server counts as holding every entry: they were durable when others relied on them, and the fault
+    /// model guarantees that another copy remains.
     func hasDurable(_ id: EntryID) -> Bool { self.isRetired || self.disk.hasDurable(id) }
 
     /// Forgets everything that is not on the disk.

@@ -3,8 +3,7 @@ import RaftCore
 import Randomness
 import SimulatedDisk
 
-/// What goes wrong, within an atlas of faults that always leaves one good copy of what is committed, and what operators
-/// do meanwhile.
+/// Fault injection and operator actions. The fault model always leaves one good copy of everything committed.
 extension KeyValueSimulation {
     mutating func injectFault() {
         let total = self.options.weights.reduce(0) { $0 + $1.weight }
@@ -44,7 +43,7 @@ extension KeyValueSimulation {
 
     private mutating func anyServer() -> NodeID { self.servers[self.random.next(below: self.servers.count)].id }
 
-    /// A leader if there is one, as the host of a client would find it; more often than not, faults hit where it hurts.
+    /// A random leader, if there is one. Faults often target it.
     private mutating func someLeader() -> NodeID? {
         let leaders = self.servers.filter { $0.node?.role == .leader }
         return leaders.isEmpty ? nil : leaders[self.random.next(below: leaders.count)].id
@@ -64,7 +63,7 @@ extension KeyValueSimulation {
             self.crash(id)
             return true
         }
-        // The process is back at once, and what it found in the cache is put to the test soon.
+        // The process restarts at once, and a power cut may soon test what it found in the page cache.
         self.crash(id, .kill, restartsWithin: 20)
         let again = self.random.next(below: 2) == 0
         if again { self.queue.plan(.powerCut(id), at: self.now + 25 + self.random.next(below: 200)) }
@@ -102,7 +101,7 @@ extension KeyValueSimulation {
                 self.checker.report("files: \(id) cannot open them anew: \(error)")
                 return
             }
-            // Damage is noticed: the server comes back with new files, under a new identifier.
+            // The damage is detected: the server is replaced by one with new files and a new ID.
             self.replace(id)
             return
         }
@@ -114,8 +113,7 @@ extension KeyValueSimulation {
         self.queue.plan(.start(id), at: self.now + 1 + self.random.next(below: longest))
     }
 
-    /// The state as the transaction under way would leave it. Changes of members are not followed here: their
-    /// transaction simply does not arrive.
+    /// The state as the transaction in progress would leave it. A transaction with membership changes is simply lost.
     private func interruptedApply(
         _ entries: [LogEntry],
         of server: KeyValueServer
@@ -131,10 +129,10 @@ extension KeyValueSimulation {
         return (.state(state, isDurable: false), effects)
     }
 
-    // MARK: The atlas
+    // MARK: The fault model
 
-    /// Whether this server's files may be lost for ever: no other change is under way, and those that remain are a
-    /// quorum by themselves, so that every committed entry is left somewhere.
+    /// Whether this server's files may be lost permanently: no other change is in progress, and the remaining servers
+    /// form a quorum, so every committed entry survives.
     private func maySpare(_ id: NodeID) -> Bool {
         let members = self.newestMembers
         guard self.allKnowMembers(but: id), !self.servers[self.position(id)].isRetired else { return false }
@@ -142,8 +140,8 @@ extension KeyValueSimulation {
         return self.hasQuorum(members.voters, without: decayed)
     }
 
-    /// Whether every member knows durably who the members are. Otherwise one that was removed may be the only one who
-    /// knows of it, and the others would need its vote for ever.
+    /// Whether every member durably knows the membership. Otherwise a removed server may be the only one that knows of
+    /// its removal, and the others would need its vote forever.
     private func allKnowMembers(but exception: NodeID? = nil) -> Bool {
         let members = self.newestMembers
         guard !members.isJoint, self.lastChange <= self.checker.highestApplied else { return false }
@@ -170,7 +168,7 @@ extension KeyValueSimulation {
         return true
     }
 
-    /// The files are gone: a new server joins in the place of the old one.
+    /// Retires a server whose files are lost, and adds a new one in its place.
     private mutating func replace(_ id: NodeID) {
         let position = self.position(id)
         self.servers[position].isRetired = true
@@ -181,7 +179,7 @@ extension KeyValueSimulation {
         self.queue.plan(.start(newcomer), at: self.now + 1 + self.random.next(below: 500))
     }
 
-    /// For a planted defect: empty files under the old identifier.
+    /// For an injected bug: empty files under the old ID.
     private mutating func reuseIdentity(of id: NodeID) {
         let position = self.position(id)
         self.servers[position].forget()
@@ -190,7 +188,7 @@ extension KeyValueSimulation {
         self.queue.plan(.start(id), at: self.now + 1 + self.random.next(below: 100))
     }
 
-    /// Bits flip now and are met when the files are read again.
+    /// Flips bits, which are noticed when the files are next read.
     private mutating func flipBits() -> Bool {
         let id = self.anyServer()
         guard self.servers[self.position(id)].node != nil, self.maySpare(id) else { return false }
@@ -223,8 +221,8 @@ extension KeyValueSimulation {
         self.cuts.insert([right, left])
     }
 
-    /// Stops a process for a while, as a debugger, a hypervisor or a full memory do. It learns of it before or after
-    /// it reads what has come meanwhile.
+    /// Pauses a process, as a debugger, a hypervisor or swapping would. It notices the pause before or after it reads
+    /// the messages that arrived meanwhile.
     private mutating func pauseSome() -> Bool {
         let id = self.victim()
         let position = self.position(id)
@@ -237,8 +235,8 @@ extension KeyValueSimulation {
         return true
     }
 
-    /// A host that neither reaches others nor its disk for a while, but still hears its clients; then everything that
-    /// has gathered happens at once.
+    /// Cuts a host off from its peers and its disk for a while, but not from its clients. The backlog is then processed
+    /// at once.
     private mutating func troubleSome() -> Bool {
         let id = self.victim()
         let length = 50 + self.random.next(below: 1_000)
@@ -248,7 +246,7 @@ extension KeyValueSimulation {
         return true
     }
 
-    /// A clock that was set forward, or a host that catches up: many ticks at once; or the rate changes.
+    /// Delivers many ticks at once, as after a clock jump, and changes the clock rate.
     private mutating func jumpClock() -> Bool {
         let id = self.anyServer()
         let position = self.position(id)
@@ -319,7 +317,7 @@ extension KeyValueSimulation {
         return true
     }
 
-    /// Drops the log below what is durably applied, sometimes but for a tail.
+    /// Compacts the log up to the durably applied index, sometimes keeping a tail.
     private mutating func compactSome() -> Bool {
         let position = self.position(self.anyServer())
         guard self.servers[position].node != nil, !self.servers[position].isFull else { return false }
@@ -336,7 +334,7 @@ extension KeyValueSimulation {
         return true
     }
 
-    /// Lets servers stand for election, as a host does when it has reason to believe that the leader is dead.
+    /// Makes servers campaign, as a host does when it believes that the leader is dead.
     private mutating func campaignSomewhere() -> Bool {
         let awake = self.servers.filter { $0.pausedUntil <= self.now }.map(\.id)
         let allForget = self.random.next(below: 2) == 0
@@ -370,8 +368,8 @@ extension KeyValueSimulation {
         }
     }
 
-    /// At the end of the faults: in every other run only a quorum comes back. That is demanded only where everybody
-    /// knows the members, for otherwise those that stay away may be needed to learn of them.
+    /// At the end of the faults, in half the runs only a quorum comes back. This requires that everybody knows the
+    /// membership; otherwise the absent servers may be needed to learn it.
     mutating func abandonSome() {
         let members = self.newestMembers
         guard self.random.next(below: 2) == 0, self.allKnowMembers() else { return }

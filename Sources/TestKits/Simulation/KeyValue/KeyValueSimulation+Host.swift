@@ -3,9 +3,9 @@ import Linearizability
 import RaftCore
 import Randomness
 
-/// The host of each node: what a server does with inputs, work and answers.
+/// The host of each node: how a server handles inputs, storage work and responses.
 extension KeyValueSimulation {
-    // MARK: Life
+    // MARK: Lifecycle
 
     /// A new server with empty files; founders begin with the snapshot that names them.
     mutating func addServer(founders: [NodeID]) {
@@ -76,7 +76,7 @@ extension KeyValueSimulation {
 
     // MARK: Inputs
 
-    /// Gives a node an input and does what it asks for.
+    /// Gives a node an input and processes its `Ready`.
     mutating func with(_ id: NodeID, _ input: (inout RaftNode) -> Void) {
         let position = self.position(id)
         guard var node = self.servers[position].node.take() else { return }
@@ -112,11 +112,11 @@ extension KeyValueSimulation {
             if self.servers[position].appendQueue.count == 1 {
                 self.queue.plan(.diskDone(id, life: life), at: self.diskTime(position))
             }
-            // Votes are few, so crashes around them are sought.
+            // Votes are rare, so crashes around them get more weight.
             let isVote = work.hardState?.vote != nil && work.entries.isEmpty
             let weight = isVote ? 25 : 1
             if self.happens(weight * self.options.crashAtWriteChance), self.injected < self.options.faultLimit {
-                // Between what was sent and what it depends on.
+                // Crash between sending a message and persisting what it depends on.
                 self.injected += 1
                 self.report.count(.crashAtWrite)
                 let delay = self.random.next(below: isVote ? 5 : 25)
@@ -145,11 +145,11 @@ extension KeyValueSimulation {
             self.queue.plan(.diskDone(id, life: life), at: self.servers[position].diskStalledUntil)
             return
         }
-        // One sync serves what has gathered, as in a host with group commit.
+        // One sync covers all queued work, as with group commit.
         let gathered = self.servers[position].appendQueue.count
         for _ in 0..<(self.random.next(below: 3) == 0 ? 1 : gathered) {
             guard let work = self.servers[position].appendQueue.first else { break }
-            // What finds no space has planned its next attempt.
+            // A write that found no space has scheduled its retry.
             guard self.write(work, at: position) else { return }
             self.servers[position].appendQueue.removeFirst()
             self.servers[position].acknowledging.append(work)
@@ -182,7 +182,7 @@ extension KeyValueSimulation {
             if state.index > before {
                 let digest = state.digest
                 self.checker.applied(at: snapshot.id.index, digest: digest, members: state.members, by: id)
-                // What a snapshot skips can be answered no more: nobody here knows the outcome.
+                // Requests whose entries a snapshot skips cannot be answered, because their outcome is unknown here.
                 self.servers[position].proposed = self.servers[position].proposed.filter { $0.key > state.index }
                 self.serveWaiting(position)
             }
@@ -251,7 +251,7 @@ extension KeyValueSimulation {
         do throws(DiskTrouble) {
             try self.servers[position].disk.commit(state, isDurable: isDurable)
         } catch {
-            // A modelled file that is full stops the queue; the real one is only nearly full, and the process ends.
+            // A full modelled disk blocks the queue; the real one is only nearly full, and the process exits.
             if error == .full { self.crash(id) } else { self.checker.report("files: \(id) cannot commit: \(error)") }
             return
         }
@@ -259,7 +259,7 @@ extension KeyValueSimulation {
         self.serveWaiting(position)
     }
 
-    /// No command is carried out twice.
+    /// Checks that no command is executed twice.
     mutating func noteEffect(_ effect: KeyValueState.Effect, of entry: LogEntry) {
         guard case .executed(let command, _) = effect else { return }
         let name = [command.client, command.sequence]
@@ -270,7 +270,7 @@ extension KeyValueSimulation {
         self.executed[name] = entry.index
     }
 
-    /// Answers who waits for an entry.
+    /// Responds to the requests that wait for an entry.
     private mutating func release(_ entry: LogEntry, _ effect: KeyValueState.Effect, at position: Int) {
         let leader = self.servers[position].node?.leader
         for (term, request) in self.servers[position].proposed.removeValue(forKey: entry.index) ?? [] {
@@ -278,7 +278,7 @@ extension KeyValueSimulation {
                 if self.options.defects.contains(.deposedLeaderAnswers) {
                     self.answer(request, .done(Self.hopefulOutput(of: request)))
                 } else {
-                    // Another entry took the place: this one is surely in no log that counts.
+                    // Another entry was committed at this index, so this one definitely has no effect.
                     self.answer(request, .refused(leader: leader))
                 }
                 continue
@@ -314,7 +314,7 @@ extension KeyValueSimulation {
             return
         }
         var entry: EntryID?
-        // The place is noted before anything else happens to the server.
+        // Record the entry's index before the server processes anything else.
         guard var proposing = self.servers[position].node.take() else { return }
         entry = try? proposing.propose(command.encoded)
         self.servers[position].node = proposing

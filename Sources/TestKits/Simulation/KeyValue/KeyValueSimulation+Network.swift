@@ -14,7 +14,7 @@ extension KeyValueSimulation {
         }
         var delay = self.draw(self.options.latency)
         if self.happens(self.options.longDelayChance) {
-            // Longer than several elections: answers of an earlier term arrive in a later one.
+            // Longer than several elections, so responses of an earlier term arrive in a later one.
             self.report.count(.longDelay)
             delay += self.random.next(below: 2_500)
         }
@@ -40,7 +40,7 @@ extension KeyValueSimulation {
         }
     }
 
-    /// Whoever transfers a snapshot notices how that ended.
+    /// The sender of a snapshot learns how the transfer ended.
     mutating func reportTransfer(of message: RaftMessage, succeeded: Bool) {
         guard case .snapshot = message.body else { return }
         self.with(message.from) { $0.reportSnapshot(to: message.to, succeeded: succeeded) }

@@ -3,8 +3,8 @@ import Linearizability
 import RaftCore
 import Randomness
 
-/// A seeded, single-threaded world around core and log: servers with a replicated key-value store, a network, clients
-/// that retry, operators, and everything that goes wrong. All order and chance come from the seed.
+/// A deterministic, single-threaded simulation of the core and the log: servers with a replicated key-value store, a
+/// network, retrying clients, operators and faults. All ordering and randomness come from the seed.
 struct KeyValueSimulation: SimulatedWorld {
     enum Event {
         case tick(NodeID, life: Int)
@@ -36,26 +36,26 @@ struct KeyValueSimulation: SimulatedWorld {
     var checker = SafetyChecker()
     var queue = EventQueue<Event>()
     var now = 0
-    /// Links over which nothing passes, one per direction.
+    /// The cut links, one per direction.
     var cuts: Set<[NodeID]> = []
     var isHealing = false
-    /// Servers that never come back in the second phase.
+    /// Servers that stay down in the healing phase.
     var abandoned: Set<NodeID> = []
     var injected = 0
 
     // What clients saw.
     var history: [Operation<RegisterInput<UInt64>, RegisterOutput<UInt64>>] = []
     var acknowledged: [(client: UInt64, sequence: UInt64)] = []
-    /// What was read last, so that comparisons often succeed.
+    /// The last value read, so that compare-and-set often succeeds.
     var lastSeen: [UInt64: UInt64] = [:]
-    /// Where each command was carried out.
+    /// The index at which each command was executed.
     var executed: [[UInt64]: LogIndex] = [:]
     var lastRead: UInt64 = 0
     /// The highest commit index anywhere when a read was asked.
     var askedReads: [UInt64: LogIndex] = [:]
-    /// The last change of members that a leader took.
+    /// The last membership change that a leader accepted.
     var lastChange = LogIndex.zero
-    /// The members at the highest applied index, and the entry that made them so.
+    /// The membership at the highest applied index, and the entry that established it.
     var newestMembers = ClusterConfiguration()
     var newestMembersIndex = LogIndex.zero
 
@@ -71,7 +71,7 @@ struct KeyValueSimulation: SimulatedWorld {
         self.clients = (0..<options.clients).map { SimulatedClient(number: $0) }
     }
 
-    /// Runs a phase with faults and one without, in which the group must become whole; then judges what clients saw.
+    /// Runs a phase with faults and one without, in which the group must recover; then checks the clients' history.
     static func run(_ options: KeyValueOptions) -> ScenarioReport {
         var simulation = KeyValueSimulation(options)
         simulation.runFaultyPhase()
@@ -129,7 +129,7 @@ struct KeyValueSimulation: SimulatedWorld {
         }
     }
 
-    /// Looks at the whole history of the clients.
+    /// Checks the clients' whole history.
     private mutating func judge() {
         self.abandonOperations()
         for (client, sequence) in self.acknowledged where self.executed[[client, sequence]] == nil {
@@ -165,7 +165,7 @@ struct KeyValueSimulation: SimulatedWorld {
 
     mutating func handle(_ event: Event) {
         if let id = self.receiver(of: event), self.servers[self.position(id)].pausedUntil > self.now {
-            // A stopped process does nothing; what comes meanwhile waits in order.
+            // A paused process does nothing; its events wait in order.
             self.queue.plan(event, at: self.servers[self.position(id)].pausedUntil)
             return
         }
@@ -227,7 +227,7 @@ struct KeyValueSimulation: SimulatedWorld {
 
     mutating func draw(_ range: ClosedRange<Int>) -> Int { range.lowerBound + self.random.next(below: range.count) }
 
-    /// Whether something of that chance happens; never while the world heals.
+    /// A random decision with the given probability; always false in the healing phase.
     mutating func happens(_ thousandths: Int) -> Bool {
         !self.isHealing && self.random.next(below: 1_000) < thousandths
     }

@@ -2,8 +2,8 @@ import Identifiers
 import Linearizability
 import RaftCore
 
-/// What a client asks the key-value store to change. The client numbers its commands, so that one that is sent twice is
-/// carried out once (Raft thesis, section 6.3).
+/// A write to the key-value store. The client numbers its commands, so that a retried one is executed once (Raft
+/// thesis, section 6.3).
 struct KeyValueCommand: Hashable {
     var client: UInt64
     var sequence: UInt64
@@ -55,7 +55,7 @@ struct KeyValueCommand: Hashable {
     }
 }
 
-/// The replicated state: values, and what was answered to each client last.
+/// The replicated state: the values, and the last response to each client.
 struct KeyValueState: Hashable {
     struct Session: Hashable {
         var sequence: UInt64
@@ -66,16 +66,16 @@ struct KeyValueState: Hashable {
     enum Effect: Hashable {
         case nothing
         case executed(KeyValueCommand, RegisterOutput<UInt64>)
-        /// The command had been carried out before.
+        /// The command was executed before.
         case repeated(RegisterOutput<UInt64>)
-        /// A later command of the client had been carried out before.
+        /// A later command of the client was executed before.
         case outdated
     }
 
     var index = LogIndex.zero
     var term = Term.zero
     var members = ClusterConfiguration()
-    /// A chain over all entries, so that equal states at equal indexes mean equal histories.
+    /// A hash chain over all entries, so that equal states at equal indexes mean equal histories.
     var chain: UInt64 = 0
     var values: [UInt64: UInt64] = [:]
     var sessions: [UInt64: Session] = [:]
@@ -137,7 +137,7 @@ struct KeyValueState: Hashable {
 
     // MARK: Encoding
 
-    /// The state as a snapshot's data, in an order that depends on nothing but the state.
+    /// The state as snapshot data, in a deterministic order.
     var encoded: [UInt8] {
         var writer = StateWriter()
         writer.add(self.index.rawValue)
@@ -158,7 +158,7 @@ struct KeyValueState: Hashable {
         return writer.bytes
     }
 
-    /// Nil if the bytes are no state.
+    /// Nil if the bytes are not a valid state.
     init?(_ bytes: [UInt8]) {
         var reader = StateReader(bytes)
         guard let index = reader.next(), let term = reader.next(), let chain = reader.next() else { return nil }
@@ -181,7 +181,7 @@ struct KeyValueState: Hashable {
     }
 }
 
-/// Numbers as bytes, little end first.
+/// Encodes numbers in little-endian order.
 struct StateWriter {
     private(set) var bytes: [UInt8] = []
 

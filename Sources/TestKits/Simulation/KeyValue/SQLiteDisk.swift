@@ -13,7 +13,7 @@ final class SQLiteDisk: DiskBackend {
     private var log: (any DurableLog)?
     private var store: StateDatabase?
     private(set) var durableApplied = LogIndex.zero
-    /// The snapshot with which the state's file begins; the log's own record says which file counts.
+    /// The snapshot that the state's file started from. The log's record determines which file is current.
     private var base = LogIndex.zero
     private let defects: Set<Defect>
     private var status: GroupStatus
@@ -66,7 +66,7 @@ final class SQLiteDisk: DiskBackend {
 
     private var settling: WriteAheadSettling { self.defects.contains(.cacheTrustedAtOpen) ? .nothing : .rewrites }
 
-    /// Sorts what log and database throw.
+    /// Maps errors of the log and the database to `DiskTrouble`.
     private func guarded<Value>(_ body: () throws -> Value) throws(DiskTrouble) -> Value {
         do {
             return try body()
@@ -98,7 +98,7 @@ final class SQLiteDisk: DiskBackend {
         try self.reading { log in try log.term(of: index, in: Self.group) }
     }
 
-    /// The files themselves show what a power cut leaves; here all that the log shows counts.
+    /// The simulated disk models power cuts itself, so everything in the log counts as durable here.
     func durableTerm(of index: LogIndex) -> Term? { try? self.term(of: index) }
 
     func entries(from: LogIndex, to: LogIndex, maxBytes: Int) throws(RaftStorageError) -> [LogEntry] {
@@ -147,7 +147,7 @@ final class SQLiteDisk: DiskBackend {
         }
     }
 
-    /// The state goes to a file of its own, synced, before the log says that it counts.
+    /// Writes and syncs the state in a file of its own before the log makes it current.
     private func prepare(_ snapshot: Snapshot) throws -> StateDatabase {
         guard let state = KeyValueState(snapshot.data) else {
             throw DiskTrouble.refused("Expected a snapshot of the state, but got \(snapshot.data.count) other bytes")
@@ -205,12 +205,12 @@ final class SQLiteDisk: DiskBackend {
         self.disk = SimulatedDisk(self.interrupt(work, &random), seed: random.next())
     }
 
-    /// Closes everything; answers with the files as they are between any two operations of the work.
+    /// Closes everything, and returns the files as they are between two random operations of the work.
     private func interrupt(_ work: InterruptedWork?, _ random: inout SplitMix64) -> DiskImage {
         var image = self.disk.image
         if let work {
             self.disk.startRecording()
-            // What fails here fails in a process that is about to vanish.
+            // Errors are irrelevant in a process that is about to die.
             switch work {
             case .log(let steps): for step in steps { try? self.append(step) }
             case .state(let state, let isDurable): try? self.commit(state, isDurable: isDurable)
@@ -236,9 +236,8 @@ final class SQLiteDisk: DiskBackend {
         }
     }
 
-    /// How many bytes of a file may be damaged: of a segment and of a write-ahead file, all up to the newest write.
-    /// Damage in that one looks like a crash that cut it short (`WriteAheadInspection`); with one sync for a write they
-    /// cannot be told apart.
+    /// How many bytes of a file may be damaged. For a segment or a write-ahead file that excludes the last write, where
+    /// damage is indistinguishable from a torn write (`WriteAheadInspection`).
     private func flippableBytes(of path: String) -> Int {
         let size = self.disk.image.size(of: path)
         if path.hasPrefix("/segment"), let bytes = self.disk.image.contents(of: path) {
@@ -268,7 +267,7 @@ final class SQLiteDisk: DiskBackend {
             let store = try StateDatabase(disk: self.disk, base: self.base, settling: self.settling)
             try store.load()
             self.store = store
-            // All that is found was settled.
+            // Opening has made everything that it found durable.
             self.durableApplied = store.state.index
         }
     }
@@ -314,7 +313,7 @@ final class StateDatabase {
 
     private static func path(of base: LogIndex) -> String { "/state-\(base).db" }
 
-    /// Removes a file and those beside it; the deletion is durable.
+    /// Durably removes a database file and its companion files.
     static func remove(base: LogIndex, from disk: SimulatedDisk) {
         for suffix in ["", "-wal", "-journal", "-shm"] { disk.delete(Self.path(of: base) + suffix) }
     }

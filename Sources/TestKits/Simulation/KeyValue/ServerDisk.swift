@@ -3,7 +3,7 @@ import RaftCore
 import Randomness
 import SimulatedDisk
 
-/// One step of the log: all of it becomes durable, or nothing.
+/// One atomic write to the log.
 struct LogStep {
     var hardState: HardState?
     var entries: [LogEntry]
@@ -22,7 +22,7 @@ struct LogStep {
     }
 }
 
-/// Work that is under way when the power goes.
+/// Work in progress when the power is cut.
 enum InterruptedWork {
     case log([LogStep])
     case state(KeyValueState, isDurable: Bool)
@@ -32,9 +32,9 @@ enum InterruptedWork {
 enum DiskTrouble: Error, Hashable {
     /// No space; nothing was changed.
     case full
-    /// What is there is not what was written, and that was noticed.
+    /// Damage was detected.
     case damaged(String)
-    /// Our own bug: the log refused a write that no correct host makes.
+    /// A bug: the log refused a write that no correct host makes.
     case refused(String)
 }
 
@@ -45,7 +45,7 @@ protocol DiskBackend: AnyObject {
     var lastIndex: LogIndex { get }
     /// The state as of the last commit.
     var state: KeyValueState { get }
-    /// The applied index that no power cut takes back.
+    /// The applied index that survives a power cut.
     var durableApplied: LogIndex { get }
     func term(of index: LogIndex) throws(RaftStorageError) -> Term
     func entries(from: LogIndex, to: LogIndex, maxBytes: Int) throws(RaftStorageError) -> [LogEntry]
@@ -57,12 +57,12 @@ protocol DiskBackend: AnyObject {
     func commit(_ state: KeyValueState, isDurable: Bool) throws(DiskTrouble)
     /// Drops the log up to an index that is durably applied.
     func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(DiskTrouble)
-    /// Lets the power go while some work is under way; then the files are as they would be found.
+    /// Cuts the power during some work, leaving the files as a restart would find them.
     func cutPower(during work: InterruptedWork?, _ random: inout SplitMix64)
-    /// Kills the process while some work is under way, within a write or a sync; the next one finds all that was
+    /// Kills the process while some work is in progress, within a write or a sync; the next one finds all that was
     /// written.
     func killProcess(during work: InterruptedWork?, _ random: inout SplitMix64)
-    /// Reads everything again, as a new process does.
+    /// Reopens the files, as a new process does.
     func open() throws(DiskTrouble)
     func setFull(_ isFull: Bool)
     /// Changes some bits, before the files are opened again.
@@ -73,7 +73,7 @@ protocol DiskBackend: AnyObject {
 final class ServerDisk: RaftStorage {
     let backend: any DiskBackend
     private let defects: Set<Defect>
-    /// The state before the last commit; for a planted defect.
+    /// The state before the last commit; for an injected bug.
     private var earlier: KeyValueState?
 
     init(_ backend: any DiskBackend, defects: Set<Defect>) {
@@ -114,7 +114,7 @@ final class ServerDisk: RaftStorage {
         try self.backend.commit(state, isDurable: isDurable)
     }
 
-    /// Whether the entry is on this disk, or a snapshot that stands for it.
+    /// Whether the entry, or a snapshot that covers it, is on this disk.
     func hasDurable(_ id: EntryID) -> Bool {
         if id.index < self.firstIndex { return true }
         return self.backend.durableTerm(of: id.index) == id.term
@@ -126,15 +126,15 @@ final class ModelledDisk: DiskBackend {
     private var log: MemoryStorage
     private(set) var state: KeyValueState
     private var durableState: KeyValueState
-    /// What the process takes for durable.
+    /// The index that the process believes to be durable.
     private(set) var durableApplied: LogIndex
     /// Commits that a power cut may take back, oldest first.
     private var unsyncedStates: [KeyValueState] = []
     private var isFull = false
     private var isDamaged = false
     private let defects: Set<Defect>
-    /// The log as of an earlier moment, and what no sync has covered since: after a kill within a sync, or always with
-    /// the defect of never syncing.
+    /// An earlier state of the log and the unsynced writes since: after a kill during a sync, or always with the
+    /// `noSync` defect.
     private var unsyncedLog: (base: MemoryStorage, steps: [LogStep])?
 
     private static let unsyncedStepsLimit = 12
@@ -200,7 +200,7 @@ final class ModelledDisk: DiskBackend {
 
     func commit(_ state: KeyValueState, isDurable: Bool) throws(DiskTrouble) {
         if self.defects.contains(.appliedIndexApart) {
-            // The index first, the effect by another transaction.
+            // The index and the effect are written in separate transactions.
             var indexAlone = self.state
             indexAlone.index = state.index
             indexAlone.term = state.term
@@ -216,7 +216,7 @@ final class ModelledDisk: DiskBackend {
 
     func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(DiskTrouble) {
         self.log.compact(through: index)
-        // What was compacted is written anew as a whole.
+        // Compaction rewrites the whole log.
         if self.unsyncedLog != nil { self.syncLog() }
     }
 
@@ -243,7 +243,7 @@ final class ModelledDisk: DiskBackend {
         if self.unsyncedLog != nil { self.syncLog() }
     }
 
-    /// All that the log shows is durable now, so far as anything ever is with the defect of never syncing.
+    /// Makes the whole log durable, unless the `noSync` defect is injected.
     private func syncLog() {
         self.unsyncedLog = self.defects.contains(.noSync) ? (self.log.copy(), []) : nil
     }
@@ -269,7 +269,7 @@ final class ModelledDisk: DiskBackend {
 
     func open() throws(DiskTrouble) {
         if self.isDamaged { throw .damaged("Expected a sound checksum, but got another one") }
-        // What counts as durable from here on is what is found, whoever wrote it.
+        // Whatever is found at open counts as durable from now on.
         self.durableApplied = self.state.index
         guard !self.defects.contains(.cacheTrustedAtOpen) else { return }
         if self.unsyncedLog != nil { self.syncLog() }
@@ -280,13 +280,13 @@ final class ModelledDisk: DiskBackend {
     func setFull(_ isFull: Bool) { self.isFull = isFull }
 
     func flipBits(_ random: inout SplitMix64) {
-        // Some bits are in no use.
+        // Some flipped bits are in unused space.
         if random.next(below: 3) > 0 { self.isDamaged = true }
     }
 }
 
 extension HardState {
-    /// What a log makes of its hard state when it takes over a snapshot.
+    /// The hard state after a log installs a snapshot.
     func raised(to snapshot: EntryID) -> HardState {
         var state = self
         state.commit = max(state.commit, snapshot.index)

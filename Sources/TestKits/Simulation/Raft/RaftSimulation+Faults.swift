@@ -2,7 +2,7 @@ import Identifiers
 import RaftCore
 import Randomness
 
-/// What goes wrong, and what operators do meanwhile.
+/// Fault injection and operator actions.
 extension RaftSimulation {
     mutating func injectFault() {
         let options = self.options
@@ -36,7 +36,7 @@ extension RaftSimulation {
 
     private mutating func anyServer() -> NodeID { self.replicas[self.random.next(below: self.replicas.count)].id }
 
-    /// A leader if there is one, as the host of a client would find it.
+    /// A random leader, if there is one.
     private mutating func someLeader() -> NodeID? {
         let leaders = self.replicas.filter { $0.node?.role == .leader }
         return leaders.isEmpty ? nil : leaders[self.random.next(below: leaders.count)].id
@@ -63,7 +63,7 @@ extension RaftSimulation {
         self.queue.plan(.start(id), at: self.now + 1 + self.random.next(below: longest))
     }
 
-    /// Lets a server stand for election, as a host does when it has reason to believe that the leader is dead.
+    /// Makes servers campaign, as a host does when it believes that the leader is dead.
     private mutating func campaignSomewhere() {
         self.count(.election)
         for _ in 0...self.random.next(below: 2) {
@@ -125,7 +125,7 @@ extension RaftSimulation {
         self.with(from) { $0.transferLeadership(to: to) }
     }
 
-    /// Makes a snapshot of what is durably applied and drops the log before it, sometimes but for a tail.
+    /// Takes a snapshot of the durably applied state and compacts the log, sometimes keeping a tail.
     private mutating func compactSome() {
         let position = self.position(self.anyServer())
         let machine = self.replicas[position].durableMachine

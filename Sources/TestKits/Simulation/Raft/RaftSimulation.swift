@@ -2,10 +2,10 @@ package import Identifiers
 package import RaftCore
 import Randomness
 
-/// A seeded, single-threaded world around the production core: servers with disks, a network and faults.
+/// A deterministic, single-threaded simulation of the production core: servers with disks, a network and faults.
 ///
-/// Everything that happens is an event with a time; the order of events and all chances come from the seed, so the same
-/// seed gives the same run on every machine.
+/// Everything is a timed event. Event order and all randomness come from the seed, so the same seed gives the same run
+/// on every machine.
 package struct RaftSimulation: SimulatedWorld {
     package enum Event {
         case tick(NodeID, life: Int)
@@ -29,7 +29,7 @@ package struct RaftSimulation: SimulatedWorld {
     var checker = SafetyChecker()
     package var queue = EventQueue<Event>()
     package var now = 0
-    /// Links over which nothing passes, one per direction.
+    /// The cut links, one per direction.
     var cuts: Set<[NodeID]> = []
     var isHealing = false
     var injected = 0
@@ -48,7 +48,7 @@ package struct RaftSimulation: SimulatedWorld {
         self.replicas = ids.map { SimulatedReplica(id: $0, founders: founders) }
     }
 
-    /// Runs a phase with faults and one without, in which the group must become whole.
+    /// Runs a phase with faults and one without, in which the group must recover.
     package static func run(_ options: SimulationOptions) -> ScenarioReport {
         var simulation = RaftSimulation(options)
         simulation.runFaultyPhase()
@@ -68,7 +68,7 @@ package struct RaftSimulation: SimulatedWorld {
     /// Stops all faults; from then on the members must elect a leader and agree on all entries and states.
     private mutating func runHealingPhase() {
         self.isHealing = true
-        // A healed world is fast: disks and network answer well within an election timeout.
+        // After healing, disks and network respond well within an election timeout.
         self.options.latency = 1...5
         self.options.diskLatency = 0...3
         self.cuts = []
@@ -170,7 +170,7 @@ package struct RaftSimulation: SimulatedWorld {
         let leaders = self.replicas.filter { $0.node?.role == .leader }
         guard !leaders.isEmpty else { return }
         let id = leaders[self.random.next(below: leaders.count)].id
-        // An operator ends what was begun.
+        // An operator completes a joint membership change.
         if self.isHealing { self.with(id) { _ = try? $0.proposeConfigurationChange(.leaveJoint) } }
         var payloads: [[UInt8]] = []
         for _ in 0...self.random.next(below: 4) {
@@ -194,7 +194,7 @@ package struct RaftSimulation: SimulatedWorld {
 
     // MARK: The host of a node
 
-    /// Gives a node an input and does what it asks for.
+    /// Gives a node an input and processes its `Ready`.
     mutating func with(_ id: NodeID, _ input: (inout RaftNode) -> Void) {
         let position = self.position(id)
         guard var node = self.replicas[position].node.take() else { return }
@@ -243,7 +243,7 @@ package struct RaftSimulation: SimulatedWorld {
         if let work = ready.storageAppend {
             self.replicas[position].appendQueue.append(work)
             if !self.isHealing, self.random.next(below: 1_000) < self.options.crashAtWriteChance {
-                // Between what was sent and what it depends on.
+                // Crash between sending a message and persisting what it depends on.
                 self.count(.crashAtWrite)
                 self.queue.plan(.crash(id, life: life), at: self.now + self.random.next(below: 30))
             }
@@ -262,7 +262,7 @@ package struct RaftSimulation: SimulatedWorld {
     private mutating func diskDone(_ id: NodeID, _ life: Int) {
         guard self.isAlive(id, life) else { return }
         let position = self.position(id)
-        // One sync serves what has gathered, as in a host with group commit.
+        // One sync covers all queued work, as with group commit.
         let gathered = self.replicas[position].appendQueue.count
         for _ in 0..<(self.random.next(below: 4) == 0 ? 1 : gathered) {
             let work = self.replicas[position].appendQueue.removeFirst()
@@ -330,7 +330,7 @@ package struct RaftSimulation: SimulatedWorld {
             }
             self.noteApplied(position)
         }
-        // The state machine syncs when it likes; until then a crash takes it back.
+        // The state machine syncs at random; until then a crash rolls it back.
         if self.random.next(below: 4) == 0 { self.replicas[position].durableMachine = self.replicas[position].machine }
     }
 

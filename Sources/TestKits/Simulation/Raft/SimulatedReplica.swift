@@ -1,8 +1,8 @@
 package import Identifiers
 package import RaftCore
 
-/// The state machine of a simulated replica: a chain over everything applied, so that equal indexes mean equal states
-/// exactly if the chains are equal.
+/// The state machine of a simulated replica: a hash chain over all applied entries, so states at the same index are
+/// equal exactly if their histories are.
 package struct ChainMachine: Hashable, Sendable {
     package var index = LogIndex.zero
     package var term = Term.zero
@@ -50,10 +50,10 @@ struct SimulatedReplica: CheckedServer {
     var machine: ChainMachine
     /// Nil while the server is down.
     var node: RaftNode?
-    /// Counts starts; what was planned for an earlier life is void.
+    /// Counts starts; events scheduled for an earlier process are ignored.
     var life = 0
     var appendQueue: [StorageAppend] = []
-    /// Work that is durable and whose acknowledgement is under way.
+    /// Work that is durable and whose acknowledgement is in progress.
     var acknowledging: [StorageAppend] = []
     var applyQueue: [StorageApply] = []
 
@@ -116,7 +116,7 @@ struct SimulatedReplica: CheckedServer {
 
     var firstIndex: LogIndex { self.storage.firstIndex }
 
-    /// Whether the entry is on this server's disk, or a snapshot that stands for it.
+    /// Whether the entry, or a snapshot that covers it, is on this server's disk.
     func hasDurable(_ id: EntryID) -> Bool {
         if id.index < self.storage.firstIndex { return true }
         return (try? self.storage.term(of: id.index)) == id.term

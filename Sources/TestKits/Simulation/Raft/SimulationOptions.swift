@@ -1,6 +1,6 @@
 import Randomness
 
-/// The circumstances of one run, all drawn from its seed so that runs differ in kind and not only in chance.
+/// The parameters of one run, all drawn from its seed so that runs differ in kind and not only in timing.
 package struct SimulationOptions: Sendable {
     package var seed: UInt64
     /// Servers that exist; the first `initialVoters` of them found the group.
@@ -18,7 +18,7 @@ package struct SimulationOptions: Sendable {
     package var latency: ClosedRange<Int>
     package var diskLatency: ClosedRange<Int>
     package var faultInterval: Int
-    /// Faults after which there are no more.
+    /// The maximum number of faults.
     package var faultLimit = Int.max
     package var proposalInterval: Int
     package var crashWeight: Int
@@ -41,7 +41,7 @@ package struct SimulationOptions: Sendable {
     package var preVote: Bool
     package var electionTicks: Int
 
-    /// Draws the circumstances for a seed.
+    /// Draws the parameters for a seed.
     package init(seed: UInt64) {
         var random = SplitMix64(seed: seed ^ 0x5EED_0F0F_71DE_5EED)
         func range(_ lowest: Int, _ highest: Int) -> Int { lowest + random.next(below: highest - lowest + 1) }
@@ -79,7 +79,7 @@ package struct SimulationOptions: Sendable {
 package struct RaftScenario: Scenario {
     package let name = "raft"
     package let summary = "the consensus core alone, on modelled disks"
-    /// The host of this scenario makes no mistakes of its own.
+    /// This scenario's host has no injectable bugs of its own.
     package var defects: [Defect] { Defect.allCases.filter { !$0.planted.isEmpty } }
 
     package init() {}
