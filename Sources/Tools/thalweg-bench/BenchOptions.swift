@@ -2,7 +2,7 @@ import ArgumentParser
 import Glibc
 import ProcessKit
 
-/// What all measurements need to know.
+/// The options common to all measurements.
 struct BenchOptions: ParsableArguments {
     @Option(help: "The executable to measure (default: 'thalweg' beside this one).", completion: .file())
     var server: String?
@@ -46,7 +46,7 @@ struct BenchOptions: ParsableArguments {
     /// The same for seconds.
     func scaled(_ seconds: Double, minimum: Double) -> Double { self.quick ? max(minimum, seconds / 10) : seconds }
 
-    /// The load of many clients for so many counted seconds; in a quick run a tenth of them, but at least `minimum`.
+    /// A concurrent load measured for `seconds`; in a quick run a tenth of that, but at least `minimum`.
     func load(seconds: Double, minimum: Double = 1) -> InstanceLoad.Settings {
         InstanceLoad.Settings(
             creators: self.creators,

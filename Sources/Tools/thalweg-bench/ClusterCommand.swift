@@ -1,7 +1,7 @@
 import ArgumentParser
 import Glibc
 
-/// Three nodes on this machine, beside three members of etcd.
+/// Three nodes on this machine, compared with three etcd members.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
@@ -23,24 +23,24 @@ struct ClusterCommand: ParsableCommand {
 
     /// The parts of a run.
     enum Part: String, CaseIterable, ExpressibleByArgument {
-        /// Many clients, beside etcd.
+        /// Many clients, compared with etcd.
         case throughput
         /// The same with the typical process, TLS and tokens; then at half that rate.
         case typical
-        /// One client, beside etcd.
+        /// One client, compared with etcd.
         case sequence
         /// The leader is killed, stopped, or hands over.
         case failover
-        /// A follower that was away.
+        /// A follower that was down.
         case catchUp = "catch-up"
         /// An empty node.
         case restore
-        /// Many clients, beside etcd, while packets between nodes are delayed.
+        /// Many clients, compared with etcd, with delayed packets between the nodes.
         case delay
-        /// Many clients, by how many batches are on their way at the same time and how long they take.
+        /// Many clients, for different delays and numbers of batches in flight.
         case batches
 
-        /// Those of a run that names none.
+        /// The parts that run by default.
         static let usual = Self.allCases.filter { $0 != .batches }
     }
 
@@ -88,7 +88,7 @@ struct ClusterCommand: ParsableCommand {
             try self.measure(&report, folder, launcher)
             omissions = report.omissions.count
         }
-        // Who names a part wants its number.
+        // Omitting a part that was explicitly requested is a failure.
         if omissions > 0, !self.only.isEmpty { throw ExitCode(3) }
     }
 
@@ -146,7 +146,7 @@ struct ClusterCommand: ParsableCommand {
             .run(cluster, etcd, &report)
     }
 
-    /// Members beside the nodes; nil, and said under `id`, where it is not installed.
+    /// Starts etcd members alongside the nodes. If etcd is not installed, returns nil and reports `id` as omitted.
     private func etcd(
         beside cluster: ThalwegCluster,
         in folder: TemporaryFolder,
@@ -221,7 +221,7 @@ struct ClusterCommand: ParsableCommand {
         }
     }
 
-    /// Its network is gone when this returns: the next one has the same names.
+    /// Removes its network before it returns, because the next one has the same names.
     private func varyBatches(
         delay: Int,
         _ executable: String,

@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// Paired runs, to decide whether a change pays.
+/// Paired runs, to decide whether a change is an improvement.
 struct CompareCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "compare",

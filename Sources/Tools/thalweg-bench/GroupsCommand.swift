@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// What more groups of instances gain and cost.
+/// The gains and costs of more instance groups.
 struct GroupsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "groups",
@@ -74,7 +74,7 @@ struct GroupsCommand: ParsableCommand {
             try self.measure(&report, folder, launcher)
             omissions = report.omissions.count
         }
-        // Who names a part wants its number.
+        // Omitting a part that was explicitly requested is a failure.
         if omissions > 0, !self.only.isEmpty { throw ExitCode(3) }
     }
 

@@ -2,7 +2,7 @@ import ArgumentParser
 
 /// Built-in jobs, bundles and schedules.
 struct JobsCommand: ParsableCommand {
-    /// What can be measured by itself.
+    /// The parts that can be measured separately.
     enum Part: String, CaseIterable, ExpressibleByArgument {
         case shell, rows, transform, burst, idle
     }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ProcessKit
 
-/// What TLS and login cost, and what strangers and other tenants can do to a client.
+/// The cost of TLS and login, and how unauthenticated clients and other tenants affect a client.
 struct LoginCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "login",

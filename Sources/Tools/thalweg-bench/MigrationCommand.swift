@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// A batch migration beside those who create and complete instances.
+/// A batch migration during a load.
 struct MigrationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migration",

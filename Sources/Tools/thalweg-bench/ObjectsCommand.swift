@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// What the store for objects makes of the disk.
+/// The object store's throughput, compared with the disk's.
 struct ObjectsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "objects",

@@ -17,7 +17,7 @@ struct RaftCommand: ParsableCommand {
     enum Part: String, CaseIterable, ExpressibleByArgument {
         /// Three replicas in memory.
         case core
-        /// One writer and many, beside the disk alone.
+        /// One writer and many, compared with the raw disk.
         case log
         /// Opening a large log.
         case recovery

@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// Reading alone, and beside those who create and complete instances.
+/// Reads alone, and during a load.
 struct ReadsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reads",

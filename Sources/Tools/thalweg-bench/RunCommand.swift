@@ -17,7 +17,7 @@ struct RunCommand: ParsableCommand {
     enum Part: String, CaseIterable, ExpressibleByArgument {
         /// The disk, an empty request and one client in sequence.
         case latency
-        /// Many clients, then the same beside waiting instances, and the memory at its peak.
+        /// Many clients, then the same with waiting instances, and the peak memory.
         case throughput
         /// Start-up time and idle memory.
         case start

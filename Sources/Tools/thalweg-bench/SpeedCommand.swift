@@ -19,25 +19,25 @@ struct SpeedCommand: ParsableCommand {
 
     /// The parts of a run, in their order.
     enum Part: String, CaseIterable, ExpressibleByArgument {
-        /// Many clients of three nodes beside etcd: rate, processor time and bytes.
+        /// Many clients of three nodes, compared with etcd: rate, processor time and bytes.
         case throughput
-        /// The typical process with TLS and tokens, beside etcd.
+        /// The typical process with TLS and tokens, compared with etcd.
         case typical
-        /// With TLS and tokens, beside without.
+        /// With TLS and tokens, compared with neither.
         case tls
-        /// Eight groups beside one, on full cores.
+        /// Eight groups compared with one, on saturated cores.
         case groups
-        /// One client of three nodes, beside etcd.
+        /// One client of three nodes, compared with etcd.
         case sequence
-        /// Many clients beside etcd, over delayed links.
+        /// Many clients over delayed links, compared with etcd.
         case delay
-        /// An empty node, beside a copy through TLS.
+        /// An empty node, compared with a copy over TLS.
         case restore
         /// The leader is killed.
         case failover
-        /// One command on one node, beside its budget.
+        /// One command on one node, compared with its budget.
         case latency
-        /// Searches beside the full load.
+        /// Searches under full load.
         case reads
         /// The memory of an idle server.
         case idle
@@ -122,7 +122,7 @@ struct SpeedCommand: ParsableCommand {
         return failed
     }
 
-    /// Leaves the set-up to the command that a part comes from, with the defaults of that command.
+    /// Delegates to the command that a part comes from, with that command's defaults.
     private func measure(
         _ part: Part,
         _ report: inout Report,

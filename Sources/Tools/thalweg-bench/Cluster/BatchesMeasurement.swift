@@ -1,13 +1,12 @@
-/// Instances created and completed by many clients of three nodes, by how many batches may be on their way to the other
-/// nodes at the same time.
+/// The throughput of three nodes for different numbers of batches in flight.
 struct BatchesMeasurement {
-    /// What a server does without being told.
+    /// The server's default setting.
     private static let usual = "default"
-    /// Between near nodes that should never be slower than one batch after the other, but no two turns are equal.
+    /// With low latency the default should never be slower than one batch at a time; 3 % allows for noise.
     private static let ratioAim = 97.0
 
     let load: InstanceLoad.Settings
-    /// In each of them every number of batches takes its turn.
+    /// Each round measures every number of batches once.
     let rounds: Int
 
     /// - Parameter delay: milliseconds between the nodes, each way.
@@ -18,7 +17,7 @@ struct BatchesMeasurement {
         var results: [String: [InstanceLoad.Result]] = [:]
         var keys: [Int64] = []
         for round in 1...self.rounds {
-            // Every second round goes backwards, since a cluster with more behind it may be slower.
+            // Every second round runs in reverse order, since a cluster may get slower as its data grows.
             for choice in round.isMultiple(of: 2) ? choices.reversed() : choices {
                 try cluster.restart(with: choice == Self.usual ? [] : ["--open-batches", choice])
                 let load = try InstanceLoad(

@@ -1,10 +1,10 @@
 import ProcessKit
 
-/// How fast a follower is level again that was away while many events were committed.
+/// How fast a follower catches up after missing many events.
 struct CatchUpMeasurement {
     private static let limitSeconds = 600.0
 
-    /// Committed while the follower is away, at least.
+    /// The minimum number of events to commit while the follower is down.
     let events: Int
     let load: InstanceLoad.Settings
 
@@ -16,7 +16,7 @@ struct CatchUpMeasurement {
         let leader = try cluster.leader()
         guard let follower = cluster.nodes.first(where: { $0 !== leader }) else { return }
 
-        // How many events one instance takes is found out, not known.
+        // Measure how many events one instance takes.
         let probe = 200
         let first = try cluster.eventCount(of: leader)
         try self.work(probe, cluster, model)

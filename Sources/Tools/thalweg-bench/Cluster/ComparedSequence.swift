@@ -1,6 +1,6 @@
-/// One client that waits for each answer, at the leader and at a follower, beside one client of etcd.
+/// One sequential client, at the leader and at a follower, compared with one client of etcd.
 struct ComparedSequence {
-    /// Of each turn.
+    /// The duration of each turn.
     let seconds: Double
     let rounds: Int
 

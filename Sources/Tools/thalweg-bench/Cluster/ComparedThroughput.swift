@@ -1,13 +1,13 @@
-/// Instances created and completed by many clients of three nodes, beside the puts of three members of etcd.
+/// The throughput of three nodes with many clients, compared with the puts of three etcd members.
 struct ComparedThroughput {
-    /// The beginning of the ids: `cluster.throughput` or `cluster.delay`.
+    /// The prefix of the IDs: `cluster.throughput` or `cluster.delay`.
     let id: String
-    /// What is special about this measurement, for people; may be empty.
+    /// A description of this measurement's conditions; may be empty.
     let condition: String
     let load: InstanceLoad.Settings
-    /// In each of them both take their turn.
+    /// Each round measures both systems once.
     let rounds: Int
-    /// Of the ratio of instances to puts.
+    /// The target for the ratio of instances to puts.
     let aim: Aim
     /// What delays the packets between the nodes, if anything.
     var network: DelayedNetwork?
@@ -80,7 +80,7 @@ struct ComparedThroughput {
     private func fasterRoute(_ etcd: EtcdCluster) throws -> (endpoints: [Endpoint], text: String) {
         let seconds = min(2, self.load.seconds)
         let leader = [try etcd.leader()]
-        // The first puts of a new cluster find nothing prepared.
+        // Warm up: the first puts of a new cluster are slow.
         _ = try etcd.put(clients: self.clients, through: leader, seconds: 1)
         let direct = try etcd.put(clients: self.clients, through: leader, seconds: seconds)
         let spread = try etcd.put(clients: self.clients, through: etcd.endpoints, seconds: seconds)
@@ -92,7 +92,7 @@ struct ComparedThroughput {
             ? (leader, "all at the leader") : (etcd.endpoints, "over all members")
     }
 
-    /// The same choice for this side: commands that reach a follower are passed on, which costs work on two nodes.
+    /// The same choice for Thalweg: commands that reach a follower are forwarded, which costs work on two nodes.
     private func isFasterAtLeader(_ cluster: ThalwegCluster, _ model: Model, _ keys: inout [Int64]) throws -> Bool {
         var settings = self.load
         settings.warmUpSeconds = min(1, settings.warmUpSeconds)
@@ -171,7 +171,7 @@ struct ComparedThroughput {
     }
 }
 
-/// What the one thread that everything passes through, the leader's of the group, does with its time.
+/// The utilisation of the leader's group thread, through which every command passes.
 struct LeaderThread {
     /// In percent of the time.
     struct Shares {
@@ -192,7 +192,7 @@ struct LeaderThread {
         self.indexBefore = try? leader.status()?.appliedIndex
     }
 
-    /// Since this was made; nil when the leader has ended.
+    /// Since this value was created; nil if the leader has exited.
     var shares: Shares? {
         let seconds = (monotonicNanoseconds() - self.start).seconds
         guard let before = self.before, let after = Self.seconds(self.leader), let first = self.indexBefore,

@@ -1,5 +1,5 @@
-/// The most instances that clients with one open request each can create and complete over delayed links, with any
-/// system that answers only what a quorum has (`docs/internals/benchmarks.md`).
+/// The upper bound on the throughput of clients with one open request each over delayed links, for any system that
+/// responds only after a quorum has the data (`docs/internals/benchmarks.md`).
 struct DelayLimit {
     /// The name of the detail that compares the limit with etcd.
     static let toPuts = "limit to etcd's puts"
@@ -15,7 +15,8 @@ struct DelayLimit {
         return Double(self.load.clients) / (commands * roundTripSeconds)
     }
 
-    /// How much of the limit some rounds reached; nil for workers with several jobs at once, which it does not bind.
+    /// The share of the limit that the rounds reached; nil for workers with several jobs at once, to which it does not
+    /// apply.
     /// - Parameter results: at least one.
     /// - Parameter puts: of the same rounds; empty without etcd.
     func share(_ id: String, _ results: [InstanceLoad.Result], _ puts: [EtcdCluster.Puts]) -> Measurement? {

@@ -1,8 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// A network for each node, and one for clients. What nodes send each other is under way for some time; what clients
-/// send is not.
+/// A network namespace for each node, and one for clients. Packets between nodes are delayed; those of clients are not.
 final class DelayedNetwork {
     let places: [NodePlace]
     /// Where the load generator is.
@@ -12,7 +11,7 @@ final class DelayedNetwork {
     /// What carries the packets between the nodes.
     let carrier: DelayingSwitch
 
-    /// - Throws: where networks cannot be made, which takes root and the command `ip`.
+    /// - Throws: if namespaces cannot be created, which requires root and the `ip` command.
     init(nodes: Int, delayMilliseconds: Int, in folder: TemporaryFolder) throws {
         let prefix = "twb\(getpid())"
         let hub = try NetworkNamespace("\(prefix)-hub")
@@ -51,7 +50,8 @@ final class DelayedNetwork {
         self.carrier = DelayingSwitch(devices, delayNanoseconds: UInt64(delayMilliseconds) * 1_000_000)
     }
 
-    /// A network with so many milliseconds between three nodes; nil, and said under `id`, where none can be made.
+    /// A network with the given delay between three nodes. If it cannot be created, returns nil and reports `id` as
+    /// omitted.
     static func make(
         _ id: String,
         delay: Int,

@@ -2,10 +2,10 @@ import Foundation
 import Glibc
 import Synchronization
 
-/// Carries IPv4 packets between network namespaces, each a fixed time after it was sent. Not every kernel can delay
-/// packets by itself (`tc … netem`), but TUN devices are everywhere.
+/// Forwards IPv4 packets between network namespaces after a fixed delay. Not every kernel has `tc … netem`, but TUN
+/// devices are available everywhere.
 final class DelayingSwitch: Sendable {
-    /// A packet that is under way.
+    /// A packet in flight.
     private struct Packet {
         let due: UInt64
         let target: Int
@@ -34,20 +34,20 @@ final class DelayingSwitch: Sendable {
         }.start()
     }
 
-    /// How late packets have left; the switch goes on counting from whatever is put here.
+    /// How late packets were delivered. Setting it restarts the statistics from that value.
     var lateness: Lateness {
         get { self.recorded.withLock { $0 } }
         set { self.recorded.withLock { $0 = newValue } }
     }
 
-    /// Ends the thread; the networks are apart then.
+    /// Stops the thread, which disconnects the networks.
     func stop() {
         guard !self.isOver.exchange(true, ordering: .relaxed) else { return }
         self.finished.wait()
         for device in self.devices { close(device) }
     }
 
-    /// Makes a TUN device in the network this thread is in; it goes with the descriptor.
+    /// Creates a TUN device in this thread's network namespace. It is removed when the descriptor is closed.
     static func openDevice(_ name: String) throws -> Int32 {
         let descriptor = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw BenchError.system("open /dev/net/tun") }
@@ -65,17 +65,17 @@ final class DelayingSwitch: Sendable {
         return descriptor
     }
 
-    /// The servers fill the cores, and a packet that waits for one is slower than the link claims to be.
+    /// Raises the thread's priority: the servers fill the cores, and waiting for one would add to the delay.
     private static func bePunctual() {
         GNUFunctions.setTimerSlack(nanoseconds: 1_000)
         var parameters = sched_param()
         parameters.sched_priority = 1
-        // Where that is not allowed, the lateness shows what it costs.
+        // If that is not permitted, the effect shows in the reported lateness.
         _ = pthread_setschedparam(pthread_self(), SCHED_FIFO, &parameters)
     }
 
     private func run() {
-        // All wait for the same time, so they leave in the order in which they came.
+        // All packets have the same delay, so a FIFO queue is enough.
         var packets: [Packet] = []
         var first = 0
         var buffer = [UInt8](repeating: 0, count: Self.packetLimit)
@@ -85,11 +85,11 @@ final class DelayingSwitch: Sendable {
             while first < packets.count, packets[first].due <= now {
                 let packet = packets[first]
                 let late = now - packet.due
-                // A device that takes nothing now loses the packet, as any network may.
+                // A full device drops the packet, as any network may.
                 _ = packet.bytes.withUnsafeBytes { write(self.devices[packet.target], $0.baseAddress, $0.count) }
                 self.recorded.withLock { $0.record(late) }
                 first += 1
-                // The receiver's work is done within the write, which takes its time.
+                // The write includes the receiver's work, so read the clock again.
                 now = monotonicNanoseconds()
             }
             if first > 1_024 {

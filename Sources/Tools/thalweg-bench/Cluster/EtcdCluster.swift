@@ -2,14 +2,14 @@ import Glibc
 import JSON
 import ProcessKit
 
-/// Three members of etcd on this machine: TLS between them, none to clients, everything else as it comes.
+/// Three etcd members on this machine, with TLS between them, none to clients, and otherwise default settings.
 final class EtcdCluster {
-    /// A put as many clients send it: key and value have these sizes.
+    /// The key and value sizes of a typical put.
     static let keyBytes = 8
     static let valueBytes = 256
     private static let readyLimitSeconds = 60.0
 
-    /// What one run of puts came to.
+    /// The result of one run of puts.
     struct Puts {
         var count = 0
         var perSecond = 0.0
@@ -77,7 +77,7 @@ final class EtcdCluster {
     // MARK: Puts
 
     /// Puts through all of `endpoints` at the same time, for some seconds.
-    /// - Throws: unless etcd's revision has grown by what was answered.
+    /// - Throws: unless etcd's revision has grown by the number of responses.
     func put(clients: Int, through endpoints: [Endpoint], seconds: Double) throws -> Puts {
         let before = try self.revision()
         let start = monotonicNanoseconds()
@@ -110,8 +110,8 @@ final class EtcdCluster {
         let used = Consumption.current(servers: processIDs) - consumption
         total.cores = used.serverProcessorSeconds / (monotonicNanoseconds() - start).seconds
         if total.perSecond > 0 { total.meanMicroseconds /= total.perSecond }
-        // What h2load has on its way at its end is in etcd, but not in its count: up to two requests of each client.
-        // Fewer are never right. A gRPC error has status 200, too: only this tells.
+        // Requests in flight when h2load stops are in etcd but not in its count: up to two per client. A gRPC error
+        // also has status 200, so only this check detects it.
         let written = try self.revision() - before
         guard total.count > 0, (total.count...(total.count + 2 * clients)).contains(written) else {
             throw BenchError("Expected \(total.count) puts in etcd, but its revision has grown by \(written)")
@@ -157,7 +157,7 @@ final class EtcdCluster {
         return nil
     }
 
-    // MARK: What it says
+    // MARK: Status
 
     private func status(of member: Member) throws -> JSONObject {
         let client = try SequentialClient(member.endpoint)
@@ -169,7 +169,7 @@ final class EtcdCluster {
     /// The number of puts so far, as of a linearizable read.
     private func revision() throws -> Int {
         let client = try SequentialClient(self.members[0].endpoint)
-        // Of the key in base 64 nothing but the revision is looked at.
+        // The key is in Base64; only the revision of the response is used.
         let answer = try client.json(client.requests.post("/v3/kv/range", #"{"key":"a2tra2tra2s=","count_only":true}"#))
         let header = answer.objectValue?["header"]?.objectValue
         guard let revision = header?["revision"]?.stringValue.flatMap({ Int($0) }) else {

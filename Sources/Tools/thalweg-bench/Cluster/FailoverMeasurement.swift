@@ -1,20 +1,20 @@
 import Glibc
 import ProcessKit
 
-/// For how long nothing is acknowledged when the leader is killed, stopped or asked to hand over.
+/// How long nothing is acknowledged when the leader is killed, stopped or asked to transfer leadership.
 struct FailoverMeasurement {
     private static let killMedianAim = 250.0
     private static let orderedAim = 100.0
     private static let clients = 16
-    /// What is looked at after each event, at least.
+    /// The minimum observation time after each event.
     private static let windowSeconds = 1.0
     /// Restarted nodes may be this many entries behind while the load goes on.
     private static let lag = 20
 
     let kills: Int
-    /// Of each of the two ordered ways, and of the rounds in which nothing is done.
+    /// The number of rounds for each of the two orderly handovers, and for the undisturbed baseline.
     let orders: Int
-    /// Leaves out the ordered ways.
+    /// Skips the orderly handovers.
     let killsOnly: Bool
 
     /// What is done to the leader.
@@ -28,7 +28,7 @@ struct FailoverMeasurement {
     /// Times in milliseconds after each event.
     private struct Silences {
         var longest: [Double] = []
-        /// Until the first acknowledgement, which may have been on its way already.
+        /// Until the first acknowledgement, which may already have been in flight.
         var first: [Double] = []
     }
 
@@ -54,7 +54,7 @@ struct FailoverMeasurement {
         self.add(found, load, &report)
     }
 
-    /// Does it once and puts everything right again.
+    /// Performs the event once and restores the cluster.
     private func round(_ event: Event, _ cluster: ThalwegCluster, _ load: SteadyLoad, _ silences: inout Silences) throws
         -> String
     {
@@ -75,7 +75,7 @@ struct FailoverMeasurement {
         return Unit.milliseconds.text(longest)
     }
 
-    /// What the nodes wrote last: why it took so long may be among it.
+    /// Prints the nodes' last log lines, which may explain a slow failover.
     private func showLogs(_ cluster: ThalwegCluster) {
         for node in cluster.nodes {
             for line in (Files.text(node.logPath) ?? "").split(separator: "\n").suffix(8) {
@@ -100,8 +100,8 @@ struct FailoverMeasurement {
         return nil
     }
 
-    /// Lets the load go on until the event is over for certain: the window has passed, more was acknowledged than can
-    /// have been on its way before, and there is no silence now.
+    /// Runs the load until the event is certainly over: the window has passed, more was acknowledged than can have been
+    /// in flight before, and responses are arriving.
     private func watch(_ load: SteadyLoad, from start: UInt64, count: Int) throws {
         let end = start + .nanoseconds(seconds: Self.windowSeconds)
         while true {

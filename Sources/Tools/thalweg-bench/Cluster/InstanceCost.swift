@@ -1,12 +1,12 @@
-/// What an instance costs all nodes together: bytes on the disk, and processor time beside that of a put of etcd.
+/// The cost of an instance on all nodes together: bytes on disk, and processor time compared with an etcd put.
 struct InstanceCost {
-    /// The beginning of the ids.
+    /// The prefix of the IDs.
     let id: String
     /// One of each round.
     let results: [InstanceLoad.Result]
     /// Of the same rounds; empty without etcd.
     let puts: [EtcdCluster.Puts]
-    /// The aims are those of the process with one task.
+    /// The targets apply only to the process with one task.
     var hasAims = true
 
     /// - Throws: when a round has completed no instance.

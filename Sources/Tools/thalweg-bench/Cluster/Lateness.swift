@@ -1,4 +1,4 @@
-/// How much later than they were due packets have left a ``DelayingSwitch``.
+/// How much later than scheduled a ``DelayingSwitch`` delivered its packets.
 struct Lateness: Sendable {
     private var histogram = LatencyHistogram()
     private var totalNanoseconds: UInt64 = 0

@@ -1,7 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// A network of its own, named in /run/netns as `ip netns` does.
+/// A network namespace, named in /run/netns as `ip netns` does.
 final class NetworkNamespace {
     private static let networkKind: Int32 = 0x4000_0000  // CLONE_NEWNET
 
@@ -32,7 +32,7 @@ final class NetworkNamespace {
             throw BenchError.system("enter the network '\(self.name)'")
         }
         defer {
-            // Whatever came then would happen in the wrong network.
+            // Otherwise everything after this would run in the wrong namespace.
             if !GNUFunctions.setNamespace(own, kind: Self.networkKind) {
                 fatalError("Expected to leave the network '\(self.name)' again")
             }
@@ -41,7 +41,7 @@ final class NetworkNamespace {
     }
 
     private func remove() {
-        // Its interfaces go with it. An interruption must not keep it.
+        // This also removes its interfaces, and must run even after an interruption.
         let process = try? ChildProcess(["ip", "netns", "delete", self.name], errors: "/dev/null")
         _ = process?.waitForEnd(seconds: 30)
     }

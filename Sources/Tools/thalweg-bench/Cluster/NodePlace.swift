@@ -7,7 +7,7 @@ struct NodePlace {
     /// The network it is in; nil for this program's own.
     var namespace: NetworkNamespace?
 
-    /// Runs `body`, and starts what it starts, in the network of this place.
+    /// Runs `body`, and the processes that it starts, in this place's network namespace.
     func within<Value>(_ body: () throws -> Value) throws -> Value {
         guard let namespace = self.namespace else { return try body() }
         return try namespace.within(body)

@@ -1,7 +1,7 @@
-/// Two set-ups of three nodes that take turns under the same load, each turn on a new cluster.
+/// Two configurations of three nodes that alternate under the same load, each turn on a new cluster.
 struct PairedRuns {
     struct Side {
-        /// The end of its id.
+        /// The suffix of its ID.
         let name: String
         let executable: String
         /// Further options of `serve`.
@@ -11,7 +11,7 @@ struct PairedRuns {
         var isSecured = false
     }
 
-    /// The beginning of the ids.
+    /// The prefix of the IDs.
     let id: String
     let base: Side
     let other: Side

@@ -1,7 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// How long an empty node takes to receive everything, beside a plain copy of as many bytes through TLS.
+/// How long an empty node takes to receive everything, compared with a plain copy of as many bytes over TLS.
 struct RestoreMeasurement {
     private static let limitSeconds = 1_800.0
 
@@ -45,7 +45,7 @@ struct RestoreMeasurement {
         restore.add("instances", Double(count), .count)
         report.add(restore)
 
-        // The cluster rests meanwhile, but it must not take part in the copy.
+        // Even an idle cluster must not disturb the copy, so stop it.
         let files = Self.largestFile(in: node.data + "/state")
         cluster.stop()
         guard SystemText.tool("openssl") != nil else {

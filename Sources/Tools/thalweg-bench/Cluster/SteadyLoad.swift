@@ -1,12 +1,12 @@
 import Glibc
 
-/// Clients that go on whatever happens to the nodes: a request without an answer is repeated under its idempotency
-/// key, at another node if need be, until it is acknowledged.
+/// Clients that survive node failures: a request without a response is retried with its idempotency key, at another
+/// node if necessary, until it is acknowledged.
 final class SteadyLoad {
     /// What the clients do.
     private enum Work {
         case creation(Model)
-        /// Each counts up a variable of its own instance, and so stays with the group of that.
+        /// Each increments a variable of its own instance, and so stays with that instance's group.
         case counting(instances: [Int64])
     }
 
@@ -36,7 +36,7 @@ final class SteadyLoad {
     private(set) var times: [UInt64] = []
     /// The key of the instance of each acknowledged command, in order.
     private(set) var keys: [Int64] = []
-    /// Answers and broken connections after which a request was repeated.
+    /// The number of retries after errors and broken connections.
     private(set) var repetitions = 0
 
     /// Clients that create instances.
@@ -67,7 +67,7 @@ final class SteadyLoad {
         for index in self.clients.indices {
             self.sendIfDue(index, now)
             let descriptor = self.clients[index].isSent ? self.clients[index].connection?.descriptor : nil
-            // A negative descriptor is passed over.
+            // `poll` ignores a negative descriptor.
             self.watched.append(pollfd(fd: descriptor ?? -1, events: Int16(POLLIN), revents: 0))
         }
         guard Glibc.poll(&self.watched, nfds_t(self.watched.count), milliseconds) > 0 else { return }
@@ -96,7 +96,7 @@ final class SteadyLoad {
 
     private func request(of index: Int) -> [UInt8] {
         let number = self.clients[index].number
-        // The start tells loads on the same cluster apart.
+        // The start time distinguishes loads on the same cluster.
         let key = "Idempotency-Key: bench-\(self.times[0])-\(index)-\(number)\r\n"
         let writer = RequestWriter(Endpoint(port: 0))
         switch self.work {

@@ -1,7 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// A file through TLS 1.3 from one `openssl` to another, then synced: what any restore has to do at least.
+/// Copies a file over TLS 1.3 between two `openssl` processes and syncs it: a lower bound for any restore.
 struct TLSCopy {
     private let certificates: String
     private let folder: TemporaryFolder
@@ -47,7 +47,7 @@ struct TLSCopy {
         guard descriptor >= 0, fsync(descriptor) == 0 else { throw BenchError.system("sync '\(copy)'") }
         close(descriptor)
         let end = monotonicNanoseconds()
-        // In front of it come some header fields.
+        // The copy starts with some HTTP headers.
         guard let copied = Files.size(copy), (bytes...(bytes + 4_096)).contains(copied) else {
             throw BenchError(
                 "Expected a copy of \(bytes) bytes, but got \(Files.size(copy) ?? 0): \(Files.text(log) ?? "")"

@@ -38,7 +38,7 @@ final class ThalwegCluster {
             }
         }
 
-        /// What a node says about a group of process instances; nil while it does not answer.
+        /// A node's status for an instance group; nil while it does not respond.
         func status(group number: Int = ThalwegCluster.group) throws -> GroupStatus? {
             guard let endpoint = self.endpoint, let client = try? SequentialClient(endpoint) else { return nil }
             let answer = try client.json(client.requests.get("/thalweg/v1/cluster/status"))
@@ -61,17 +61,17 @@ final class ThalwegCluster {
         func countInLog(_ text: String) -> Int { (Files.text(self.logPath) ?? "").ranges(of: text).count }
     }
 
-    /// What a node says about one group.
+    /// A node's status for one group.
     struct GroupStatus {
         var leader: Int?
         var commitIndex: Int
         var appliedIndex: Int
-        /// A node without one knows the leader, but its indexes stand still.
+        /// A node without a replica knows the leader, but its indexes do not advance.
         var hasReplica: Bool
     }
 
     let executable: String
-    /// What nodes that are started are given beside the usual options.
+    /// Additional options for starting nodes.
     private var serveOptions: [String]
     private let folder: TemporaryFolder
     private let path: String
@@ -162,20 +162,20 @@ final class ThalwegCluster {
         node.server = nil
     }
 
-    /// Takes leave of a node that was sent SIGKILL.
+    /// Reaps a node that was sent SIGKILL.
     func bury(_ node: Node) {
         node.server?.killNow()
         node.server = nil
     }
 
-    /// Stops all nodes. The followers go first: nobody has to take over.
+    /// Stops all nodes, followers first to avoid an election.
     func stop() {
         let leader = try? self.leader().number
         for node in self.nodes where node.number != leader { self.stop(node) }
         for node in self.nodes { self.stop(node) }
     }
 
-    /// Stops all nodes, starts them with other options, and waits until they are level.
+    /// Restarts all nodes with other options, and waits until they have caught up.
     func restart(with options: [String]) throws {
         self.stop()
         self.serveOptions = options
@@ -201,9 +201,9 @@ final class ThalwegCluster {
     var endpoints: [Endpoint] { self.nodes.compactMap(\.endpoint) }
     var processIDs: [pid_t] { self.nodes.compactMap { $0.server?.processID } }
 
-    // MARK: What they say
+    // MARK: Status
 
-    /// What a node says about the group of process instances; nil while it does not answer.
+    /// A node's status for the instance group; nil while it does not respond.
     func status(of node: Node) throws -> GroupStatus? { try node.status() }
 
     /// The node that leads the group of process instances.
@@ -236,7 +236,7 @@ final class ThalwegCluster {
         return most - least <= lag
     }
 
-    /// Waits until all running nodes are level and answer that they are ready.
+    /// Waits until all running nodes have caught up and report that they are ready.
     func waitUntilLevel(
         lag: Int = 0,
         group: Int = ThalwegCluster.group,

@@ -1,4 +1,5 @@
-/// The typical process on three nodes with TLS and tokens: at full load beside etcd's puts, then at half that rate.
+/// The typical process on three nodes with TLS and tokens: at full load compared with etcd's puts, then at half that
+/// rate.
 struct TypicalMeasurement {
     private static let id = "cluster.typical"
 

@@ -2,13 +2,13 @@ import ProcessEngine
 import ProcessKit
 import Records
 
-/// What can be measured by itself.
+/// The parts that can be measured separately.
 enum EnginePart: String, CaseIterable {
     /// Many instances with one service task.
     case instances
     /// Conditions at gateways.
     case conditions
-    /// Activities that are done for each item of a long list.
+    /// Multi-instance activities over a long list.
     case loops
     /// An instance with many waiting tasks.
     case cancellation
@@ -18,16 +18,16 @@ enum EnginePart: String, CaseIterable {
     case signal
 }
 
-/// What the engine alone can do: no server, no log, one thread.
+/// The throughput of the engine alone: no server, no log, one thread.
 struct EngineMeasurement {
-    /// How long one input may take: others wait meanwhile.
+    /// The time limit for one input, which blocks all others.
     static let longestMilliseconds = 50.0
 
     /// Instances in the measurements that make many.
     let instances: Int
     /// Lengths of the loops, in rising order.
     let loops: [Int]
-    /// Short loops are repeated until there were so many items, so that all are measured as long.
+    /// Short loops are repeated up to this many items, so that all measurements take about as long.
     let items: Int
     var kinds = LoopKind.allCases
     /// Whether workers begin only when a loop has made all its jobs.

@@ -32,7 +32,7 @@ enum EngineModels {
             """
     }
 
-    /// Exclusive gateways one after the other; each asks a condition that does not hold, or nothing.
+    /// A chain of exclusive gateways, each with a false condition or none.
     private static func chain(_ id: String, condition: String?) -> String {
         var content = "<startEvent id=\"\(id)-start\"/><endEvent id=\"\(id)-end\"/>"
         if condition != nil { content += "<endEvent id=\"\(id)-other\"/>" }
@@ -55,18 +55,18 @@ enum EngineModels {
     }
 }
 
-/// Activities that are done for each item of a list.
+/// Kinds of multi-instance activity.
 enum LoopKind: String, CaseIterable {
-    /// Nobody works on them.
+    /// Manual tasks, which need no worker.
     case steps
     case scripts
     /// Sub-processes with something in them.
     case scopes
-    /// Service tasks, side by side.
+    /// Parallel service tasks.
     case tasks
     /// The same, each of which adds a result to a list.
     case results
-    /// The same with a condition after each whether it was the last.
+    /// The same with a completion condition.
     case conditions
     /// Service tasks one after the other.
     case sequence

@@ -8,16 +8,16 @@ import StateMachine
 import StateStore
 import TestCatalogue
 
-/// The engine over its state, without consensus, log and network: one input after the other, in this thread. The state
-/// is saved as on a node: when there is much to save, by another thread, while this one goes on.
+/// The engine and its state without consensus, log or network, processing inputs sequentially on this thread. As on a
+/// node, the state is saved by another thread once there is enough to save.
 final class MeasuredEngine {
-    /// What a stretch of work came to.
+    /// The cost of a piece of work.
     struct Work {
         var inputs = 0
         var events = 0
         /// Processor time of this thread.
         var nanoseconds: UInt64 = 0
-        /// Of one input.
+        /// The longest time for one input.
         var longest: UInt64 = 0
         var saves = 0
 
@@ -63,7 +63,7 @@ final class MeasuredEngine {
         self.instances = try Group(EngineGroups.instances, folder: folder("instances"), environment: environment)
     }
 
-    /// What is done in `body`.
+    /// Measures the work done in `body`.
     func measure(_ body: () throws -> Void) rethrows -> Work {
         self.work = Work()
         try body()
@@ -97,7 +97,7 @@ final class MeasuredEngine {
         return created.processInstanceKey
     }
 
-    /// Has workers complete jobs until none is left. They ask for their item alone: the list it comes from is long.
+    /// Has workers complete jobs until none is left. They fetch only their item, because the list is long.
     ///
     /// - Returns: how many there were.
     @discardableResult
@@ -122,13 +122,13 @@ final class MeasuredEngine {
         }
     }
 
-    /// Carries out stored chains until none is left.
+    /// Runs continuations until none is left.
     func goOn() throws { while try self.takeTurn(keepsPace: false) {} }
 
-    /// Gives the first stored chain a turn.
+    /// Runs the first continuation once.
     ///
     /// - Parameter keepsPace: whether one that is ahead of its workers has to wait, as under a leader.
-    /// - Returns: false if none had a turn.
+    /// - Returns: false if none ran.
     private func takeTurn(keepsPace: Bool) throws -> Bool {
         let (machine, state) = (self.instances.machine, self.instances.state)
         guard let next = try machine.continuations(state, after: Key(0), limit: 1).first,
@@ -138,7 +138,7 @@ final class MeasuredEngine {
         return true
     }
 
-    /// Does what a leader does by itself, as many at a time as it does, until nothing is due.
+    /// Runs due work as a leader does, in batches of the same size, until nothing is due.
     func doDue() throws {
         while true {
             let begin = processorNanoseconds()
@@ -196,14 +196,14 @@ final class MeasuredEngine {
         self.work.longest = max(self.work.longest, nanoseconds)
     }
 
-    /// Begins to save if there is much to save, and ends what another thread has saved.
+    /// Starts a save if there is enough to save, and completes one that the other thread has finished.
     private func save(_ group: Group) throws {
-        // To ask the clock takes as long as to find that there is nothing to do.
+        // Check this first: reading the clock costs as much as the check.
         let hasCheckpointed = group.state.checkpointing?.isFinished ?? false
         guard group.state.saving != nil || hasCheckpointed || group.state.needsSaving else { return }
         let begin = processorNanoseconds()
         if let saving = group.state.saving {
-            // Nothing is executed when there is as much again to be saved.
+            // Wait for the running save once as much again needs saving.
             guard saving.isFinished || group.state.needsSaving else { return }
             try group.state.endSaving()
             guard group.state.isCheckpointDue else { return self.note(processorNanoseconds() - begin, isInput: false) }

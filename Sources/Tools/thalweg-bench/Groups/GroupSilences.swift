@@ -1,6 +1,7 @@
-/// For how long each group acknowledges nothing, from some moment on.
+/// How long each group acknowledges nothing, from a start time on.
 struct GroupSilences {
-    /// With one client in each group the first may have been on its way before; so many show that the group serves.
+    /// With one client per group, the first response may already have been in flight; this many prove that the group
+    /// serves.
     private static let convincing = 3
 
     private struct Group {
@@ -14,7 +15,7 @@ struct GroupSilences {
 
     init(groups: Int, start: UInt64) { self.groups = Array(repeating: Group(last: start), count: groups) }
 
-    /// Notes that a command for the instance with this key was acknowledged. What came before the start is passed over.
+    /// Records an acknowledgement for the instance with this key. Those before the start are ignored.
     mutating func record(key: Int64, at time: UInt64) {
         let index = Placement.group(ofKey: key) - 1
         guard self.groups.indices.contains(index), time >= self.groups[index].last else { return }

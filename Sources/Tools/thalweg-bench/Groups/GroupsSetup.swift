@@ -1,6 +1,6 @@
-/// What all measurements of groups begin with.
+/// The setup common to all measurements of groups.
 struct GroupsSetup {
-    /// The name of the detail that says how full the processor was.
+    /// The name of the detail with the processor utilisation.
     static let coresUsed = "cores used"
     private static let creators = 16
     private static let creationAttempts = 100
@@ -25,7 +25,7 @@ struct GroupsSetup {
         return cluster
     }
 
-    /// For so many nodes with nothing between them.
+    /// Places for this many nodes without any network delay.
     static func places(_ count: Int) -> [NodePlace] { Array(repeating: NodePlace(), count: count) }
 
     static func verification(_ cluster: ThalwegCluster) throws -> Verification {
@@ -57,7 +57,7 @@ struct GroupsSetup {
         return result
     }
 
-    /// The rate of such a load, first of whose details is what servers and load generator used together.
+    /// The rate of such a load. Its first detail is the cores used by the servers and the load generator together.
     static func measurement(_ id: String, _ title: String, _ result: InstanceLoad.Result) -> Measurement {
         var measurement = ThroughputMeasurement.measurement(id, title, result)
         if let used = result.consumption, result.seconds > 0 {

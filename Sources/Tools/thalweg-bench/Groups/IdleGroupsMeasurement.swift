@@ -1,14 +1,14 @@
 import Glibc
 
-/// What groups cost that have nothing to do.
+/// The cost of idle groups.
 struct IdleGroupsMeasurement {
-    /// A busy one and those beside it.
+    /// One busy group and the idle ones.
     private static let groupsUnderLoad = 64
     private static let shareAim = 0.95
     /// Instances that show afterwards that the idle groups still serve.
     private static let instances = 1_000
 
-    /// What one node takes, in the mean of all.
+    /// The mean resource use of a node.
     private struct Footprint {
         var startSeconds: Double
         var residentBytes: Double
@@ -38,7 +38,7 @@ struct IdleGroupsMeasurement {
         self.add("groups.idle.cluster", "each of 3 nodes", one: three.0, many: three.1, &report)
     }
 
-    // MARK: Beside a busy group
+    // MARK: With a busy group
 
     private func loadInOne(of groups: Int, _ id: String) throws -> Measurement {
         let (model, settings) = (self.setup.model, self.setup.load)
@@ -86,7 +86,7 @@ struct IdleGroupsMeasurement {
         return try self.footprint(of: cluster.nodes.compactMap(\.server), at: cluster.endpoints, groups: groups)
     }
 
-    /// - Parameter servers: in the order of their starts; their groups have just come to rest.
+    /// - Parameter servers: in the order of their starts; their groups have just settled.
     private func footprint(of servers: [ServerProcess], at endpoints: [Endpoint], groups: Int) throws -> Footprint {
         let startSeconds = (monotonicNanoseconds() - servers[0].startTime).seconds
         let definitionKey = try self.setup.model.deploy(SequentialClient(endpoints[0]))

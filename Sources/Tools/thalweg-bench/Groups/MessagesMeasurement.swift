@@ -1,7 +1,7 @@
 /// What it costs that a message, its slot and its instance are in different groups.
 struct MessagesMeasurement {
     private static let id = "groups.messages"
-    /// Slot and instance share a group for one message in so many.
+    /// With this many groups, one message in as many has its slot and instance in the same group.
     private static let groups = 8
 
     let setup: GroupsSetup

@@ -1,14 +1,14 @@
 import Glibc
 import ProcessKit
 
-/// For how long groups acknowledge nothing when one node of five is killed.
+/// How long groups acknowledge nothing when one node of five is killed.
 struct NodeKillMeasurement {
     private static let nodes = 5
     private static let groups = 5
     private static let ledAim = 100.0
-    /// The other groups have noticed nothing if they stay within so many times the longest silence without a kill.
+    /// The other groups count as unaffected if they stay within this multiple of the longest silence without a kill.
     private static let noise = 2.0
-    /// What is looked at before and after each kill, at least.
+    /// The minimum observation time before and after each kill.
     private static let windowSeconds = 0.4
     private static let silenceLimitSeconds = 60.0
     /// Restarted nodes may be this many entries behind while the load goes on.
@@ -21,11 +21,11 @@ struct NodeKillMeasurement {
         var undisturbed: [Double] = []
     }
 
-    /// Creations cannot tell the groups' silences: soon all clients would wait for the group without a leader.
+    /// Creations cannot measure each group's silence: all clients would soon be waiting for the leaderless group.
     private struct Loads {
         /// One client in each group.
         let probes: SteadyLoad
-        /// Shows afterwards whether anything was lost or doubled.
+        /// Shows afterwards whether anything was lost or duplicated.
         let creations: SteadyLoad
 
         func advance() throws {
@@ -70,11 +70,11 @@ struct NodeKillMeasurement {
             let endpoint = victim.endpoint
         else { throw BenchError("Expected a running node that leads a group, but found none") }
         loads.probes.avoided = endpoint
-        // The clients have stood still while the nodes were asked, and some have to change their node.
+        // Let the clients recover: they were idle while the nodes were queried, and some must switch nodes.
         _ = try self.watch(loads, seconds: Self.windowSeconds / 4)
         let undisturbed = try self.watch(loads, seconds: Self.windowSeconds).max() ?? 0
 
-        // It may have been handed a group meanwhile, and knows best.
+        // Ask the victim itself, since it may have taken over a group meanwhile.
         let led = try Placement.read(at: endpoint).ledGroups(by: victim.number)
         victim.server?.process.signal(SIGKILL)
         let longest = try self.watch(loads, seconds: Self.windowSeconds)
@@ -91,7 +91,7 @@ struct NodeKillMeasurement {
             + "the others \(Unit.milliseconds.text(ofOthers))"
     }
 
-    /// Lets the loads go on for so long, and until every group has served.
+    /// Runs the loads for the given time, and until every group has served.
     /// - Returns: the longest silence of each group from now on, in milliseconds.
     private func watch(_ loads: Loads, seconds: Double) throws -> [Double] {
         let start = monotonicNanoseconds()

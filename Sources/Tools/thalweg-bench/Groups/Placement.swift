@@ -44,7 +44,7 @@ struct Placement {
 
     private static func number(_ value: JSONValue) -> Int? { value.int64Value.map { Int($0) } }
 
-    /// The group that has given out a key.
+    /// The group that issued a key.
     static func group(ofKey key: Int64) -> Int { Int(key >> 51) }
 
     /// Whether no replica is to move, and each group serves and has a leader.
@@ -64,7 +64,7 @@ struct Placement {
     /// The numbers of the groups that a node leads.
     func ledGroups(by node: Int) -> [Int] { self.groups.filter { $0.leader == node }.map(\.number) }
 
-    /// Whether so many groups serve, and each has got its slots.
+    /// Whether this many groups serve, and each has its slots.
     func hasSlots(inGroups total: Int) -> Bool {
         self.groups.count == total && self.slotsToMove == 0
             && self.groups.allSatisfy { $0.isServing && ($0.slots ?? 0) > 0 }
@@ -76,14 +76,14 @@ struct Placement {
         return group.voters.contains(target) && !group.voters.contains(source) && !group.hasLearners
     }
 
-    // MARK: Asking
+    // MARK: Queries
 
     static func read(at endpoint: Endpoint) throws -> Placement {
         let client = try SequentialClient(endpoint)
         return Placement(try client.json(client.requests.get(Self.path)))
     }
 
-    /// Waits until a node says that the groups are at rest.
+    /// Waits until a node reports that the groups have settled.
     @discardableResult
     static func waitForRest(
         at endpoint: Endpoint,

@@ -1,9 +1,9 @@
 import ProcessKit
 
-/// What it costs the load that a large replica moves to another node.
+/// How much moving a large replica to another node slows the load.
 struct ReplicaMoveMeasurement {
     private static let shareAim = 0.9
-    /// The fewest with which replicas can move.
+    /// The minimum for moving replicas.
     private static let nodes = 4
     private static let groups = 2
     /// Entries that a replica under load may lack without being behind.

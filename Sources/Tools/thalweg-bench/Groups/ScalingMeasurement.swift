@@ -1,10 +1,10 @@
-/// Instances created and completed with more groups or more nodes, against fewer.
+/// How throughput scales with more groups or more nodes.
 struct ScalingMeasurement {
     /// Throughput against one group, by the number of groups.
     private static let latencyBoundAims = [(groups: 2, ratio: 1.9), (groups: 4, ratio: 3.6), (groups: 8, ratio: 6.5)]
-    /// As many for each node, of three and of six.
+    /// Divides evenly among both three and six nodes.
     private static let nodeBoundGroups = 6
-    /// How many times the usual clients it takes to keep six nodes busy.
+    /// The multiple of the usual clients that keeps six nodes busy.
     private static let nodeBoundClients = 3
     private static let searches = 200
 
@@ -54,7 +54,7 @@ struct ScalingMeasurement {
             let (side, aim) = ("\(id).\(groups)", Aim(direction: .atLeast, limit: limit))
             let title = "\(groups) groups against one, \(conditions)"
             var ratio = try rounds.ratio("\(side).ratio", title, of: side, to: "\(id).1", aim: aim)
-            // The aim holds until the processor is full.
+            // The target applies only until the processors are saturated.
             let details = rounds.median(side)?.details ?? []
             ratio.details += details.filter { $0.name == GroupsSetup.coresUsed }
             report.add(ratio)
@@ -101,7 +101,7 @@ struct ScalingMeasurement {
         report.add(try rounds.ratio("\(id).ratio", "6 nodes against 3", of: "\(id).6", to: "\(id).3", aim: aim))
     }
 
-    /// With nothing but the processor to hold the nodes back, more groups should do no less. What the load leaves is
+    /// When only the processor limits the nodes, more groups should do no less. The resulting instances are then
     /// searched.
     func unlimited(showsRates: Bool, showsSearches: Bool, _ report: inout Report) throws {
         var rounds = Rounds()

@@ -1,10 +1,10 @@
-/// How long a message is held up while slots move to groups that are added.
+/// How long a message is delayed while slots move to added groups.
 struct SlotMoveMeasurement {
     private static let id = "groups.slot-move"
     private static let pauseAim = 200.0
     /// Half of the slots move.
     private static let groups = (before: 2, after: 4)
-    /// A request that the last slot has held up is answered after the move is over.
+    /// A request delayed by the last slot gets its response after the move is over.
     private static let lingerSeconds = 1.0
 
     let setup: GroupsSetup

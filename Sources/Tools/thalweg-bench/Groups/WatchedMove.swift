@@ -1,8 +1,8 @@
 import JSON
 
-/// Changes the placement in the middle of a load, and divides the load into what came before, meanwhile and after.
+/// Changes the placement during a load, and splits the load into the phases before, during and after the move.
 ///
-/// It never waits for an answer: it shares the thread with the load, whose times would include the wait.
+/// It never blocks on a response, because it shares the load's thread and would distort its times.
 final class WatchedMove {
     enum Phase: Int {
         case warmUp
@@ -22,14 +22,14 @@ final class WatchedMove {
     private let isDone: (Placement) throws -> Bool
     private var pool: ClientPool?
     private var isTaken = false
-    /// When the placement is asked for again; nil while a request is under way.
+    /// When to poll the placement next; nil while a request is in flight.
     private var nextQuestion: UInt64?
     private var phaseStart = monotonicNanoseconds()
     private var countAtPhaseStart = 0
     private(set) var phase = Phase.warmUp
     /// From asking for the change until it was seen to be done.
     private(set) var seconds: Double?
-    /// What the load finished in a second, in each phase that is over.
+    /// The load's rate in each finished phase.
     private(set) var rates: [Phase: Double] = [:]
 
     /// - Parameters:
@@ -51,7 +51,7 @@ final class WatchedMove {
         self.isDone = isDone
     }
 
-    /// To be called all the time while the load runs.
+    /// Call this continuously while the load runs.
     /// - Parameter count: what the load has finished so far.
     /// - Returns: the phase that has ended with this call, if any.
     func advance(count: Int) throws -> Phase? {

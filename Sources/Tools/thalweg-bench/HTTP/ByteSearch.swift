@@ -1,8 +1,8 @@
 import Glibc
 
-/// Finds short patterns in answers without building a tree of them: the generator shares its cores with the server.
+/// Finds short patterns in responses without parsing them, because the load generator shares its cores with the server.
 enum ByteSearch {
-    /// The position of the first occurrence of `pattern` at or behind `start`, or nil.
+    /// The position of the first occurrence of `pattern` at or after `start`, or nil.
     static func first(_ pattern: StaticString, in bytes: UnsafeRawBufferPointer, from start: Int = 0) -> Int? {
         let length = pattern.utf8CodeUnitCount
         guard let base = bytes.baseAddress, length > 0 else { return nil }
@@ -17,15 +17,15 @@ enum ByteSearch {
         return nil
     }
 
-    /// The key of the instance that an answer is about.
+    /// The instance key in a response.
     static func instanceKey(in bytes: UnsafeRawBufferPointer) -> Int64? {
         var key: Int64?
         Self.integers(after: "\"processInstanceKey\":\"", in: bytes) { key = $0 }
         return key
     }
 
-    /// Calls `visit` with every integer that follows `pattern`, for example each key behind `"jobKey":"`. A quote
-    /// inside of a JSON string is escaped, so a pattern that begins and ends with one matches members alone.
+    /// Calls `visit` with every integer that follows `pattern`, for example each key after `"jobKey":"`. A quote inside
+    /// of a JSON string is escaped, so a pattern that begins and ends with one matches only members.
     static func integers(
         after pattern: StaticString,
         in bytes: UnsafeRawBufferPointer,

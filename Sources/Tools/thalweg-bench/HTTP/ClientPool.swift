@@ -1,16 +1,17 @@
 import Glibc
 
-/// Many clients driven by one thread with `poll`, each with one request under way at most. For some dozens of
-/// connections, most of which answer at once when a batch commits, one `poll` costs less than the reads behind it.
+/// Many clients driven by one thread with `poll`, each with at most one request in flight. With a few dozen
+/// connections, most of which become readable together when a batch commits, one `poll` costs less than the reads that
+/// follow.
 final class ClientPool {
-    /// An answer to one client; the body is valid during the call alone.
+    /// A response to one client. The body is valid only during the call.
     struct Answer {
         let client: Int
         let status: Int
         let body: UnsafeRawBufferPointer
-        /// From handing the request to the kernel until the answer was complete, in nanoseconds.
+        /// From handing the request to the kernel until the response was complete, in nanoseconds.
         let nanoseconds: UInt64
-        /// The monotonic time at which the answer was complete.
+        /// The monotonic time at which the response was complete.
         let time: UInt64
     }
 
@@ -29,7 +30,7 @@ final class ClientPool {
         self.watched = self.connections.map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) }
     }
 
-    /// Sends a request for a client that waits for no answer.
+    /// Sends a request for a client that has none in flight.
     func send(_ request: [UInt8], on client: Int) throws {
         self.sendTimes[client] = monotonicNanoseconds()
         guard try !self.connections[client].send(request, isWaiting: false) else { return }
@@ -43,7 +44,7 @@ final class ClientPool {
         for connection in self.connections { connection.waitForClose() }
     }
 
-    /// Waits for answers, at most this long, and gives each to `handle`, which may send the client's next request.
+    /// Waits up to the given time for responses and passes each to `handle`, which may send the client's next request.
     func poll(milliseconds: Int32, _ handle: (Answer) throws -> Void) throws {
         try Interruption.check()
         var remaining = Glibc.poll(&self.watched, nfds_t(self.watched.count), milliseconds)

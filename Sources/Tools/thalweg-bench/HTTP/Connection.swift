@@ -20,7 +20,7 @@ final class Connection {
     private var sentCount = 0
     private var tls: TLSSession?
 
-    /// Connects and waits until that has worked.
+    /// Connects, and blocks until the connection is established.
     init(_ endpoint: Endpoint) throws {
         self.descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard self.descriptor >= 0 else { throw BenchError.system("make a socket") }
@@ -46,7 +46,7 @@ final class Connection {
 
     deinit { close(self.descriptor) }
 
-    /// Says that no more requests come.
+    /// Shuts down the sending side.
     func endRequests() { shutdown(self.descriptor, Int32(SHUT_WR)) }
 
     /// Waits until the server has closed its side, too.

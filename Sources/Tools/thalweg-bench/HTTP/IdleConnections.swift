@@ -1,10 +1,9 @@
 import Glibc
 import ProcessKit
 
-/// Connections of HTTP/1.1 that have each had an answer, and then stay open without a word. Python holds them: unlike
-/// our own clients it speaks TLS.
+/// HTTP/1.1 connections that stay idle after one request each. A Python process holds them, with or without TLS.
 final class IdleConnections {
-    /// Where opening them takes long, the early ones ask again before the server closes them as idle.
+    /// If opening them takes long, the early ones send another request so that the server does not close them as idle.
     private static let script = """
         import socket, ssl, sys, time
         port, count, is_encrypted = map(int, sys.argv[1:])
@@ -32,7 +31,7 @@ final class IdleConnections {
 
     private let process: ChildProcess
 
-    /// Lets this process, and the servers that it starts from now on, have so many connections.
+    /// Lets this process, and the servers that it starts from now on, have this many connections.
     ///
     /// - Returns: false if the system does not allow it.
     static func makeRoom(for count: Int) -> Bool {

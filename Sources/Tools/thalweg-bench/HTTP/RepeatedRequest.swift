@@ -1,8 +1,8 @@
 import ProcessKit
 
-/// h2load, which sends one creation of an instance again and again. Unlike our own clients it speaks TLS.
+/// Runs h2load, which repeats one instance creation, with or without TLS.
 struct RepeatedRequest {
-    /// Answers by the class of their status.
+    /// Responses by status class.
     struct Answers: Equatable {
         var successes = 0
         var refusals = 0
@@ -23,7 +23,7 @@ struct RepeatedRequest {
 
     /// Starts the load.
     ///
-    /// - Parameter rate: requests a second of all clients together; nil for as many as are answered.
+    /// - Parameter rate: requests per second of all clients together; nil for no limit.
     init(
         url: String,
         body: String,
@@ -61,7 +61,7 @@ struct RepeatedRequest {
 
     /// Waits for the end of the load.
     ///
-    /// - Returns: answers a second.
+    /// - Returns: responses per second.
     /// - Throws: unless all of them were successes.
     func successRate() throws -> Double {
         let answers = try self.answers()

@@ -7,7 +7,7 @@ struct ResponseBuffer {
     struct Response: Equatable {
         let status: Int
         let body: Range<Int>
-        /// The server closes the connection behind this response.
+        /// The server closes the connection after this response.
         let isLast: Bool
     }
 

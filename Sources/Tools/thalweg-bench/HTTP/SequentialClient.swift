@@ -1,6 +1,6 @@
 import JSON
 
-/// One client that waits for each answer before its next request.
+/// A client that waits for each response before its next request.
 final class SequentialClient {
     let requests: RequestWriter
     private let connection: Connection
@@ -12,7 +12,7 @@ final class SequentialClient {
         self.connection = try Connection(endpoint)
     }
 
-    /// Sends a request and returns the status of its answer and what `use` makes of its body.
+    /// Sends a request and returns the response's status and the result of `use` on its body.
     func exchange<Value>(_ request: [UInt8], _ use: (UnsafeRawBufferPointer) throws -> Value) throws -> (Int, Value) {
         try Interruption.check()
         _ = try self.connection.send(request, isWaiting: true)
@@ -22,7 +22,7 @@ final class SequentialClient {
         return answer
     }
 
-    /// Sends a request whose answer must have the status `expected`, and returns the time it took in nanoseconds.
+    /// Sends a request whose response must have the status `expected`, and returns the time it took in nanoseconds.
     func time(_ request: [UInt8], expected: Int) throws -> UInt64 {
         let start = monotonicNanoseconds()
         let (status, text) = try self.exchange(request) { body in
@@ -33,7 +33,7 @@ final class SequentialClient {
         return end - start
     }
 
-    /// Sends a request whose answer must be 200 with JSON.
+    /// Sends a request whose response must be 200 with JSON.
     func json(_ request: [UInt8]) throws -> JSONValue {
         let (status, body) = try self.exchange(request) { Array($0) }
         guard status == 200 else {

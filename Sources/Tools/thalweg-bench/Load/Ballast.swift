@@ -23,7 +23,7 @@ struct Ballast {
             .run(endpoints, request: { writer.variable("text", of: instances[$0], value: value) })
     }
 
-    /// A JSON string that does not shrink much, the same in each run.
+    /// A deterministic JSON string that compresses poorly.
     private static func value() -> String {
         var state: UInt64 = 0x9E37_79B9_7F4A_7C15
         var text: [UInt8] = []

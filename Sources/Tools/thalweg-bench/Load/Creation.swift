@@ -33,7 +33,7 @@ struct Creation {
     }
 }
 
-/// Reports a load's progress each second and gives up when there is none.
+/// Reports a load's progress each second, and fails if it stalls.
 struct LoadWatch {
     private static let silenceLimitSeconds = 30.0
 

@@ -1,14 +1,14 @@
 import Glibc
 
-/// Creates instances of a process with some clients and works their jobs with the others, until a time is over
-/// or a number is reached; then no more are created and the workers finish what is open.
+/// Creates instances with some clients and completes their jobs with the others, until a time or count is reached; the
+/// workers then finish the open instances.
 ///
-/// Creation never runs far ahead: from `openLimit` unfinished instances on, a creating client waits for a completion.
+/// Creation never runs far ahead: at `openLimit` unfinished instances, a creating client waits for a completion.
 final class InstanceLoad {
     struct Settings {
         var creators: Int
         var workers: Int
-        /// Jobs that a worker has in work at the same time, each on a connection of its own.
+        /// Jobs that a worker processes concurrently, each on its own connection.
         var jobsAtOnce = 1
         var openLimit: Int
         /// Jobs a worker takes at once.
@@ -18,15 +18,15 @@ final class InstanceLoad {
         /// Counted load; ends earlier at `instanceLimit`.
         var seconds: Double
         var instanceLimit = Int.max
-        /// Instances created each second, in the mean; nil for as many as the clients can.
+        /// The mean creation rate; nil for as fast as possible.
         var instancesPerSecond: Int?
-        /// The disk on which the servers write, to count what arrives there.
+        /// The servers' disk, for counting the bytes written to it.
         var disk: DiskFacts?
 
         var clients: Int { self.creators + self.workers }
         fileprivate var connections: Int { self.creators + self.workers * self.jobsAtOnce }
 
-        /// The same load until so many instances are created, all of them counted.
+        /// The same load limited to a number of instances, without a warm-up.
         func limited(to instances: Int) -> Settings {
             var settings = self
             settings.warmUpSeconds = 0
@@ -41,12 +41,12 @@ final class InstanceLoad {
         var seconds = 0.0
         var created = 0
         var completed = 0
-        /// Answers 503: the server was too busy, the client tried again.
+        /// Responses with status 503, which the client retried.
         var refusals = 0
         var creation = LatencyHistogram()
         var completion = LatencyHistogram()
         var consumption: Consumption?
-        /// Of the typical process alone: completed tasks, and the time from an instance's creation to its end.
+        /// Only for the typical process: completed tasks, and the time from an instance's creation to its end.
         var tasks = 0
         var duration = LatencyHistogram()
 
@@ -67,7 +67,7 @@ final class InstanceLoad {
             return used.serverProcessorSeconds * 1e6 / self.instances
         }
 
-        /// What arrived at the disk for each completed instance.
+        /// The bytes written to disk per completed instance.
         var diskBytes: Double? {
             guard let bytes = self.consumption?.diskBytes, self.instances > 0 else { return nil }
             return Double(bytes) / self.instances
@@ -92,10 +92,10 @@ final class InstanceLoad {
     private let activationRequest: [UInt8]
     /// Nil unless the process is the typical one.
     private let orders: OpenOrders?
-    /// What is done on each connection, and its last request, for another try.
+    /// The current work of each connection, and its last request for retries.
     private var works: [Work]
     private var requests: [[UInt8]]
-    /// What each worker has still to do, whether it asks for more, and its connections that wait for that.
+    /// Each worker's remaining jobs, whether it is activating more, and its idle connections.
     private var jobs: [[Int64]]
     private var isAsking: [Bool]
     private var idleHands: [[Int]]
@@ -173,7 +173,7 @@ final class InstanceLoad {
             let text = "\(self.createdCount) created, \(self.completedCount) completed"
             if try watch.check(finishedRequests: finished, text) { try everySecond() }
         }
-        // Or the last activations might take jobs of the next load along, until their timeout.
+        // Otherwise the last activations might take jobs of the next load and hold them until their timeout.
         self.pool.finish()
         return self.result
     }
@@ -195,17 +195,17 @@ final class InstanceLoad {
         return Double(self.createdCount + self.creationsUnderWay) < due
     }
 
-    /// When the next instance should be created. A steady load counts from then, however late a client is free.
+    /// When the next instance is due. A steady load measures from then, even if no client was free.
     private var dueTime: UInt64 {
         guard let perSecond = self.settings.instancesPerSecond else { return monotonicNanoseconds() }
         let number = self.createdCount + self.creationsUnderWay
         return self.startTime + UInt64.nanoseconds(seconds: Double(number) / Double(perSecond))
     }
 
-    /// Lets clients go on that a steady load has held back. In any other a completion does.
+    /// Resumes clients that a steady load has held back. In other loads a completion does that.
     private func resumeCreators() throws {
         guard self.settings.instancesPerSecond != nil else { return }
-        // In turns: the server closes a connection that is never used.
+        // Round-robin, because the server closes a connection that is never used.
         while self.mayCreate, !self.idleCreators.isEmpty { try self.next(self.idleCreators.removeFirst()) }
     }
 
@@ -237,7 +237,7 @@ final class InstanceLoad {
         }
     }
 
-    /// Whose connection it is.
+    /// The worker that owns a connection.
     private func worker(_ client: Int) -> Int { (client - self.settings.creators) / self.settings.jobsAtOnce }
 
     private func send(_ request: [UInt8], _ client: Int) throws {

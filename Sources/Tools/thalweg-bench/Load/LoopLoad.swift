@@ -1,12 +1,11 @@
 import ProcessKit
 
-/// Runs loops of one length on a server, one after the other, with workers, and with somebody else who sends a command
-/// now and then.
+/// Runs loops of one length sequentially on a server, with workers and another client that sends occasional commands.
 final class LoopLoad {
     struct Result {
         /// Processor time of all threads of the server for one item, in microseconds.
         var cost: Double
-        /// Items a second.
+        /// Items per second.
         var rate: Double
         /// How long the other client waited.
         var others: LatencyHistogram
@@ -15,7 +14,7 @@ final class LoopLoad {
     private static let (starter, other) = (0, 1)
     private static let workers = 2..<18
     private static let otherPause = UInt64.nanoseconds(seconds: 0.02)
-    /// What a loop leaves to do later counts too: one save sends it to the history, and the next one removes it.
+    /// A loop's deferred work counts too: one save sends it to the history, and the next one removes it.
     private static let quietSeconds = 12.0
 
     private let kind: LoopKind
@@ -28,7 +27,7 @@ final class LoopLoad {
     private let command: [UInt8]
     private var jobs: [[Int64]] = Array(repeating: [], count: LoopLoad.workers.upperBound)
     private var (endedLoops, completedJobs) = (0, 0)
-    /// Nil while the other client waits for its answer.
+    /// Nil while the other client waits for its response.
     private var otherDue: UInt64? = 0
     private var otherTimes = LatencyHistogram()
 
@@ -58,7 +57,7 @@ final class LoopLoad {
         if self.kind.hasJobs { for worker in Self.workers { try self.pool.send(self.activation, on: worker) } }
         while self.endedLoops < self.rounds {
             try self.poll()
-            // A loop without jobs tells nothing before its end.
+            // A loop without jobs shows no progress before its end.
             let progress = self.kind.hasJobs ? self.completedJobs : Int(facts.processorSeconds)
             try watch.check(finishedRequests: progress, "\(self.endedLoops) of \(self.rounds) loops ended")
         }
@@ -73,7 +72,7 @@ final class LoopLoad {
         return Result(cost: cost, rate: items / seconds, others: self.otherTimes)
     }
 
-    /// Goes on until the server has had nothing to do for a while, a minute at most.
+    /// Continues until the server has been idle for a while, at most a minute.
     private func waitUntilQuiet(_ facts: ProcessFacts) throws {
         for second in 1...60 {
             let (before, end) = (facts.processorSeconds, monotonicNanoseconds() + .nanoseconds(seconds: 1))

@@ -1,9 +1,9 @@
-/// Clients that publish one message after the other, each for an instance that waits for it, and see that instance end.
+/// Clients that publish messages sequentially, each for a waiting instance, and await that instance's end.
 ///
-/// A client has three connections. One publishes. The other two take turns to create an instance and await its result,
-/// one message ahead: so the instance has had a whole round to subscribe before its message comes.
+/// A client has three connections. One publishes. The other two alternate in creating an instance and awaiting its
+/// result, one message ahead, so the instance has a whole round to subscribe before its message arrives.
 final class MessageLoad {
-    /// How long things took, from sending a message on.
+    /// Latencies, measured from sending a message.
     struct Times {
         /// Until it was acknowledged.
         var publication = LatencyHistogram()
@@ -15,7 +15,7 @@ final class MessageLoad {
         var created = 0
         var published = 0
         var publicationTime: UInt64 = 0
-        /// Of the two that end a round: the acknowledgement and the result.
+        /// Outstanding responses of the round: the acknowledgement and the result.
         var missingAnswers = 0
     }
 
@@ -39,12 +39,12 @@ final class MessageLoad {
     /// Longer than any run: all messages stay in their buffers.
     private static let timeToLiveMilliseconds = 86_400_000
     private static let resultTimeoutMilliseconds = 30_000
-    /// So many messages are asked for a second time.
+    /// The number of messages checked for a second correlation.
     private static let samples = 500
 
     private let endpoints: [Endpoint]
     private let writer: RequestWriter
-    /// The messages with the lowest numbers are published before the load and asked for after it.
+    /// The lowest-numbered messages are published before the load and correlated after it.
     private let backlog: Int
     private var clients: [Client]
     private var times = Times()
@@ -106,7 +106,7 @@ final class MessageLoad {
                 if let key = ByteSearch.instanceKey(in: body) { latecomers.append(key) }
             }
         )
-        // Nothing tells that a message is not coming; one that does takes milliseconds.
+        // There is no signal that a message will not come; one that does takes milliseconds.
         try pause(seconds: 1)
         Progress.line("  checking that \(count) further instances get no message that was taken already")
         try verification.requireActive(latecomers, definitionKey: definitionKey)

@@ -1,4 +1,4 @@
-/// How far each unfinished instance of ``TypicalProcess`` has got. Its variable `Order` identifies it.
+/// The progress of each unfinished instance of ``TypicalProcess``, identified by its variable `Order`.
 final class OpenOrders {
     /// What follows a completed task.
     enum Next {
@@ -31,11 +31,11 @@ final class OpenOrders {
         return self.requests.post("/v2/process-instances", body)
     }
 
-    /// The keys of the jobs in the answer to an activation.
+    /// The keys of the jobs in the response to an activation.
     func jobs(in body: UnsafeRawBufferPointer) throws -> [Int64] {
         var keys: [Int64] = []
         var orders: [Int64] = []
-        // Both patterns begin with a letter that is rare in the answer, so the search skips the variables quickly.
+        // Both patterns begin with a letter that is rare in the response, so the search skips the variables quickly.
         ByteSearch.integers(after: "jobKey\":\"", in: body) { keys.append($0) }
         ByteSearch.integers(after: "Order\":\"", in: body) { orders.append($0) }
         guard keys.count == orders.count else {

@@ -1,10 +1,10 @@
 import ProcessKit
 import Synchronization
 
-/// So many searches a second, whatever the server does beside them, from a thread of their own. The time of a search
-/// begins when it is due, so that one that has to wait for a client does not look fast.
+/// Sends searches at a fixed rate from a separate thread. Latency is measured from when a search is due, which avoids
+/// coordinated omission.
 final class PacedSearches: Sendable {
-    /// At the same time, at most.
+    /// The maximum concurrency.
     private static let clients = 16
     private static let endLimitSeconds = 10.0
 
@@ -29,14 +29,14 @@ final class PacedSearches: Sendable {
         }
     }
 
-    /// Ends the searches; answers that are on their way are not waited for.
+    /// Stops the searches without waiting for responses in flight.
     func stop() {
         self.isOver.set()
         self.threads.join(seconds: Self.endLimitSeconds)
     }
 
-    /// The same.
-    /// - Returns: how long the searches took, and how many were answered a second.
+    /// Stops the searches.
+    /// - Returns: how long the searches took, and how many were answered per second.
     /// - Throws: when one of them has failed.
     func finish() throws -> (times: LatencyHistogram, perSecond: Double) {
         let seconds = (monotonicNanoseconds() - self.start).seconds
@@ -61,7 +61,7 @@ final class PacedSearches: Sendable {
                 sent += 1
                 next += self.interval
             }
-            // Without an idle client there is nothing to do before the next answer.
+            // Without an idle client there is nothing to do before the next response.
             let wait = next > now ? (next - now) / 1_000_000 + 1 : 10
             try pool.poll(milliseconds: Int32(wait)) { answer in
                 try NewestInstances.check(answer)

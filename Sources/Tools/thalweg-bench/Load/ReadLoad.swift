@@ -1,13 +1,13 @@
-/// Clients that read as fast as they are answered.
+/// Clients that read as fast as the server responds.
 struct ReadLoad {
     let clients: Int
     let seconds: Double
 
-    /// A tenth more time comes first and is not counted.
+    /// Runs an uncounted warm-up of a tenth of the time first.
     /// - Parameters:
-    ///   - requests: sent one after the other, again and again.
-    ///   - check: throws unless an answer is what was asked for.
-    /// - Returns: how long the requests took, and how many were answered a second.
+    ///   - requests: sent in rotation.
+    ///   - check: throws unless a response is correct.
+    /// - Returns: the latencies, and the responses per second.
     func run(
         _ requests: [[UInt8]],
         port: UInt16,
@@ -55,7 +55,7 @@ enum NewestInstances {
         }
     }
 
-    /// - Throws: unless the answer is a full page.
+    /// - Throws: unless the response is a full page.
     static func check(_ answer: ClientPool.Answer) throws {
         var rows = 0
         ByteSearch.integers(after: "\"processInstanceKey\":\"", in: answer.body) { _ in rows += 1 }

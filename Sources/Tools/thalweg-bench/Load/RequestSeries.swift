@@ -2,12 +2,12 @@
 struct RequestSeries {
     let count: Int
     let clients: Int
-    /// What one request brings about, like "created instance".
+    /// The effect of one request, like "created instance".
     let outcome: String
 
     /// - Parameters:
     ///   - request: makes the request with a number, from 0 on.
-    ///   - answered: gets that number and the body of the answer.
+    ///   - answered: gets that number and the body of the response.
     /// - Returns: how many seconds it took.
     @discardableResult
     func run(

@@ -1,7 +1,7 @@
 /// An order as users model it: ten service tasks, a decision, a gateway, a message, a timer and 2 KB of variables.
 enum TypicalProcess {
     static let tasks = 10
-    /// The message is awaited after so many tasks.
+    /// The message is awaited after this many tasks.
     static let tasksBeforeMessage = 5
     static let jobResult = #"{"variables":{"status":"done"}}"#
 

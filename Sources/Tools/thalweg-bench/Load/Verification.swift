@@ -1,6 +1,6 @@
 import JSON
 
-/// Asks the server, through its searches, what became of the instances.
+/// Verifies the instances' final states through the server's searches.
 struct Verification {
     private static let pageSize = 5_000
 
@@ -27,7 +27,7 @@ struct Verification {
     }
 
     /// Checks that of all instances of a definition exactly those with these keys exist, and that all are completed.
-    /// - Throws: what is missing, unfinished or too much.
+    /// - Throws: if any is missing, unfinished or unexpected.
     func requireCompleted(_ expected: [Int64], definitionKey: String) throws {
         Progress.line("  checking that \(expected.count) instances are completed and none is lost")
         let active = try self.keys(definitionKey: definitionKey, state: "ACTIVE")

@@ -1,10 +1,10 @@
 import JSON
 import ProcessKit
 
-/// How long a backup takes to restore, beside a plain copy of its files; and what taking one costs a full load.
+/// How long a restore takes compared with a plain copy of the backup's files, and how much a backup slows a full load.
 struct BackupMeasurement {
     private static let restoreAim = 1.5
-    /// Beside a backup the rate may fall by a tenth.
+    /// During a backup the rate may fall by a tenth.
     private static let rateAim = 90.0
     private static let limitSeconds = 3_600.0
 
@@ -67,7 +67,7 @@ struct BackupMeasurement {
         try Interruption.check()
         let target = folder.newPath("restored")
         defer { Files.removeTree(target) }
-        // What was written or deleted before must not be paid for by this one.
+        // Sync first, so that this command does not pay for earlier writes and deletions.
         try CommandResult.require(["sync", "--file-system", folder.path], seconds: Self.limitSeconds)
         let start = monotonicNanoseconds()
         try CommandResult.require(command(target), seconds: Self.limitSeconds)
@@ -88,7 +88,7 @@ struct BackupMeasurement {
         let backup = try Self.newest(launcher, in: backups)
         let source = "\(backups)/\(backup.text("name"))"
         let restore = [launcher.executable, "restore", "--from", source, "--until", backup.text("time"), "--data"]
-        // The folders of the groups; the copy is spared the log.
+        // Copies only the groups' folders, not the log.
         let copy = #"mkdir "$1" && cp --recursive --reflink=never "$0"/[0-9]* "$1" && find "$1" -exec sync {} +"#
         // Otherwise the first copy would have to read from the disk, and the restore would not.
         let read = #"find "$0" -type f -exec cat {} + >/dev/null"#

@@ -1,5 +1,4 @@
-/// Instances created and completed by many clients at the same time, on an otherwise empty server and beside a crowd of
-/// waiting instances.
+/// Throughput with many concurrent clients, on an otherwise empty server and with many waiting instances.
 struct CrowdedThroughput {
     /// The ids of its numbers in a report.
     struct Names {
@@ -11,14 +10,14 @@ struct CrowdedThroughput {
 
     let names: Names
     var load: InstanceLoad.Settings
-    /// How many wait; 0 leaves out all but the first measurement.
+    /// The number of waiting instances; 0 skips all but the first measurement.
     let waiting: Int
-    /// Instances a second on the empty server; nil for no aim.
+    /// The target rate on the empty server; nil for none.
     var rateAim: Double?
-    /// How much of that rate should be left beside the waiting ones, in percent.
+    /// The target for the rate with waiting instances, as a percentage of that.
     let ratioAim: Aim
-    /// Starts an empty server, which then takes turns with the crowded one: filling a server can take so long that the
-    /// machine's speed changes meanwhile. Without it, the crowded server is compared with itself before the crowd came.
+    /// Starts an empty server to alternate with the crowded one, because the machine's speed may change while a server
+    /// is filled. Without it, the crowded server is compared with its own earlier rate.
     var startEmpty: (() throws -> ServerProcess)?
 
     private static let rounds = 3

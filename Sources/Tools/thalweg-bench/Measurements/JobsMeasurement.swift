@@ -8,7 +8,7 @@ struct JobsMeasurement {
     let launcher: ServerLauncher
     let folder: TemporaryFolder
 
-    /// Deploys a bundle of these steps and runs it. It ends only if all its jobs have succeeded.
+    /// Deploys a bundle of these steps and runs it. It completes only if all its jobs have succeeded.
     ///
     /// - Returns: seconds.
     static func run(_ steps: String, _ client: SequentialClient) throws -> Double {
@@ -56,7 +56,7 @@ struct JobsMeasurement {
         report.add(rate)
     }
 
-    /// How often a second all processors together can start `/bin/true` and wait for it.
+    /// How many times per second all processors together can start `/bin/true` and wait for it.
     private static func bareRate(count: Int) throws -> Double {
         let (threads, hasFailed, width) = (ThreadGroup(), Latch(), sysconf(Int32(_SC_NPROCESSORS_ONLN)))
         let start = monotonicNanoseconds()
@@ -134,7 +134,7 @@ struct JobsMeasurement {
 }
 
 extension ServerProcess {
-    /// Waits until it takes commands.
+    /// Waits until the server is ready.
     func awaitReadiness() throws {
         let address = HTTPAddress(port: self.port)
         let isReady = waitFor(seconds: 60) {

@@ -1,17 +1,16 @@
-/// What one client in sequence waits for, beside the two things it cannot be faster than: the disk and an HTTP request
-/// that does nothing.
+/// The latency of one sequential client, compared with its two lower bounds: a disk sync and an empty HTTP request.
 struct LatencyMeasurement {
     /// A command may cost one empty request, one and a half syncs, and this.
     private static let allowanceMicroseconds = 100.0
 
-    /// Of each turn.
+    /// The duration of each turn of the disk.
     let diskSeconds: Double
-    /// Of each turn.
+    /// The number of requests per turn.
     let requests: Int
-    /// In each of them all three take their turn: the disk's speed changes from one second to the next.
+    /// Each round measures all three, because the disk's speed varies from second to second.
     let rounds: Int
 
-    /// The microseconds that a command may take beside these times of an empty request and of a sync.
+    /// The latency budget of a command in microseconds, given the times of an empty request and a sync.
     static func budget(empty: LatencyHistogram, sync: LatencyHistogram) -> Double {
         let (emptyTime, syncTime) = (Double(empty.median) / 1e3, Double(sync.median) / 1e3)
         return emptyTime + 1.5 * syncTime + Self.allowanceMicroseconds
@@ -70,7 +69,7 @@ struct LatencyMeasurement {
         ]
     }
 
-    /// A tenth more requests come first and are not counted.
+    /// Runs an uncounted warm-up of a tenth of the requests first.
     private func times(_ client: SequentialClient, _ request: [UInt8], expected: Int) throws -> LatencyHistogram {
         for _ in 0..<(self.requests / 10) { _ = try client.time(request, expected: expected) }
         var histogram = LatencyHistogram()

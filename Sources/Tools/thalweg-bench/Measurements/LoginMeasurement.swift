@@ -1,7 +1,7 @@
-/// Creations of instances on a plain server and on one with TLS, login and tenants; on the latter also beside
-/// unwelcome requests.
+/// Instance creation on a plain server and on one with TLS, login and tenants; on the latter also during abusive
+/// traffic.
 struct LoginMeasurement {
-    /// What one round came to, in answers a second.
+    /// The results of one round, in responses per second.
     private struct Round {
         var plain = 0.0
         var guarded = 0.0
@@ -22,7 +22,7 @@ struct LoginMeasurement {
     let modelPath: String
     let clients: Int
     let seconds: Int
-    /// Leaves out idle connections and unwelcome requests.
+    /// Skips idle connections and abusive traffic.
     var costOnly = false
 
     private var commands: AdminCommands { AdminCommands(executable: self.launcher.executable, folder: self.folder) }
@@ -54,7 +54,7 @@ struct LoginMeasurement {
         add("tenant.ratio", "created beside it, against alone", .ratio) { $0.besideTenant / $0.guarded }
     }
 
-    /// The memory of a whole server with so many idle connections.
+    /// The memory of a server with this many idle connections.
     private func measureIdle(count: Int, certificate: String, _ report: inout Report) throws {
         guard IdleConnections.makeRoom(for: count) else {
             return report.omit("login.idle", "the limit on open files is below \(2 * count) (ulimit -Hn)")

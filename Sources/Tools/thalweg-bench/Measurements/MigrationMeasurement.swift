@@ -1,4 +1,4 @@
-/// Migrates waiting instances on an idle server, then back again beside the full load.
+/// Migrates waiting instances on an idle server, then back again under full load.
 struct MigrationMeasurement {
     let load: InstanceLoad.Settings
     let instances: Int
@@ -51,7 +51,7 @@ struct MigrationMeasurement {
         report.add(cost)
     }
 
-    /// - Parameter keys: gets those of the instances that were created.
+    /// - Parameter keys: receives the keys of the created instances.
     private func turn(
         _ settings: InstanceLoad.Settings,
         _ keys: inout [Int64],

@@ -1,9 +1,9 @@
 import Glibc
 import ProcessKit
 
-/// Puts and gets of objects, each against what the disk does by itself in the same round.
+/// Puts and gets of objects, each compared with the raw disk in the same round.
 struct ObjectMeasurement {
-    /// In seconds, but for the memory.
+    /// In seconds, except for the memory.
     private struct Round {
         var write = 0.0
         var read = 0.0
@@ -126,7 +126,7 @@ struct ObjectMeasurement {
         }
     }
 
-    /// No two chunks of it are alike: those would be stored once.
+    /// All its chunks differ, because equal chunks would be stored once.
     private static func write(mebibytes: Int, to path: String) throws {
         let descriptor = try Files.openToAppend(path)
         defer { close(descriptor) }

@@ -1,18 +1,18 @@
-/// How fast instances are read, and what searches cost those who create and complete instances meanwhile.
+/// How fast instances are read, and how much searches slow a concurrent load.
 struct ReadsMeasurement {
     private static let clients = 8
-    /// Beside the load.
+    /// During the load.
     private static let searchesPerSecond = 100
 
     let load: InstanceLoad.Settings
-    /// How many have ended before anything is read; as many wait.
+    /// The number of ended instances before reading starts; as many again are waiting.
     let instances: Int
-    /// Counted seconds of reading alone; nil leaves that out.
+    /// The duration of the read-only measurement; nil skips it.
     let seconds: Double?
-    /// In each of them the load takes its turn alone and beside searches.
+    /// Each round runs the load once alone and once with searches.
     let rounds: Int
 
-    /// What all rounds came to.
+    /// The results of all rounds.
     private struct Turns {
         var alone: [InstanceLoad.Result] = []
         var searched: [InstanceLoad.Result] = []
@@ -37,7 +37,7 @@ struct ReadsMeasurement {
 
         var turns = Turns()
         for round in 1...self.rounds {
-            // Who comes first changes: a server with more behind it may be slower.
+            // Alternate the order, since a server may get slower as its data grows.
             for isSearching in round.isMultiple(of: 2) ? [true, false] : [false, true] {
                 Progress.line("reads, round \(round) of \(self.rounds), \(isSearching ? "beside searches" : "alone")")
                 keys += try self.turn(isSearching, model, server, &turns)

@@ -75,7 +75,7 @@ struct SchedulesMeasurement {
         report.add(measurement)
     }
 
-    /// One schedule fires every second: alone, and beside many that are not due.
+    /// One schedule fires every second: alone, and with many others that are not due.
     func idle(_ report: inout Report) throws {
         let server = try self.launcher.start(data: self.folder.newPath("data"))
         defer { server.stop() }
@@ -87,7 +87,7 @@ struct SchedulesMeasurement {
         for count in [0, self.options.scaled(100_000)] {
             let timing = #""cron":"0 3 * * *","startsAt":"2999-01-01""#
             try Self.create("idle", count: count, of: model, timing, port: server.port)
-            // What came before is saved meanwhile.
+            // Wait until earlier changes are saved.
             try pause(seconds: self.options.scaled(12.0, minimum: 1))
             let before = facts.processorSeconds
             try pause(seconds: seconds)

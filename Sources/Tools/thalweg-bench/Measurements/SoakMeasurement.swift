@@ -1,18 +1,17 @@
 import ProcessKit
 
-/// Whether memory, data folder and times stay what they are while the same load goes on and on and old instances leave.
+/// Whether memory, data folder and latencies stay flat under a long steady load while old instances expire.
 struct SoakMeasurement {
-    /// Nothing should grow, but no two quarters of a run are equal.
+    /// Nothing should grow; this allows for noise.
     private static let growthAimPercent = 10.0
 
-    /// With a steady number of instances a second.
+    /// At a steady rate.
     let load: InstanceLoad.Settings
     /// Seconds for which finished instances are kept.
     let retention: Int
     /// Seconds between two samples.
     let interval: Double
 
-    /// What was found at one moment.
     private struct Sample {
         let memoryMegabytes: Double
         let folderMegabytes: Double

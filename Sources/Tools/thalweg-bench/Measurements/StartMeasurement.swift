@@ -1,4 +1,4 @@
-/// How fast a server is there, and what it needs when nobody uses it.
+/// How fast a server starts, and its memory when idle.
 struct StartMeasurement {
     private static let startAim = Aim(direction: .atMost, limit: 100)
     private static let idleSeconds = 2.0

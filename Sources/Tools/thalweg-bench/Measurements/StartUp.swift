@@ -1,9 +1,9 @@
-/// How long a server takes until it answers that it is ready.
+/// How long a server takes to report that it is ready.
 enum StartUp {
     private static let readyLimitSeconds = 60.0
 
-    /// Starts a server and returns it with the seconds from its start to its first answer 200 to
-    /// `GET /thalweg/v1/ready`.
+    /// Starts a server and returns it with the seconds from its start to its first 200 response to `GET
+    /// /thalweg/v1/ready`.
     static func run(_ launcher: ServerLauncher, data: String, arguments: [String] = []) throws -> (
         ServerProcess, Double
     ) {

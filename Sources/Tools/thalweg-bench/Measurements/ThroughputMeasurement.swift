@@ -1,7 +1,7 @@
 import ProcessKit
 
-/// Instances created and completed by many clients at the same time, on an otherwise empty server and beside a crowd of
-/// waiting instances, and the memory that took.
+/// Throughput with many concurrent clients, on an otherwise empty server and with many waiting instances, and the
+/// memory used.
 struct ThroughputMeasurement {
     private static let names = CrowdedThroughput.Names(
         alone: "throughput",
@@ -57,7 +57,7 @@ struct ThroughputMeasurement {
         return measurement
     }
 
-    /// The largest size of a server so far.
+    /// The server's peak memory so far.
     static func memory(_ id: String, _ server: ServerProcess, _ data: String) throws -> Measurement {
         let facts = ProcessFacts(processID: server.processID)
         guard let peak = facts.peakResidentBytes, let now = facts.residentBytes else {

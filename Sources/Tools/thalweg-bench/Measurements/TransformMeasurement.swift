@@ -2,7 +2,7 @@ import Glibc
 import JSON
 import ProcessKit
 
-/// A typed transform of a large CSV file, beside Miller doing the same work on the same file.
+/// A typed transform of a large CSV file, compared with Miller doing the same work on the same file.
 extension JobsMeasurement {
     private static let step = """
         transform: {from: {file: orders.csv}, to: {file: thalweg.csv}, schema: {id: {type: integer, required: true}, \

@@ -1,7 +1,6 @@
 import ProcessKit
 
-/// What a very large number of waiting instances costs: others their speed, the server its memory, the disk its space,
-/// and a start its time.
+/// The cost of very many waiting instances: in throughput, memory, disk space and start-up time.
 struct WaitingMeasurement {
     private static let names = CrowdedThroughput.Names(
         alone: "waiting.alone",
@@ -9,7 +8,7 @@ struct WaitingMeasurement {
         beside: "waiting.million",
         ratio: "waiting.ratio"
     )
-    /// Longer than changes of the state rest in memory alone.
+    /// Longer than state changes stay unsaved.
     private static let restSeconds = 10.0
 
     let load: InstanceLoad.Settings

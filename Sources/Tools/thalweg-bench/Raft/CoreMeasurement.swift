@@ -4,8 +4,7 @@ import Glibc
 struct CoreMeasurement {
     private static let batch = 256
     private static let payloadBytes = 16
-    /// How much more memory may be resident at the end than after the first quarter: none, but for the moment at
-    /// which one looks.
+    /// The allowed growth of resident memory from the first quarter to the end. It only allows for noise.
     private static let growthPercent = 10.0
 
     let entries: Int

@@ -2,8 +2,8 @@ import ProcessKit
 import RaftCore
 import RaftLog
 
-/// Durable appends per second, beside what the disk alone can do with the same bytes. All kinds of writers take turns
-/// in short rounds, and the median of the rounds counts: the machine has other things to do at times.
+/// Durable appends per second, compared with the raw disk for the same bytes. The kinds of writers alternate in short
+/// rounds and the median counts, to filter out other activity on the machine.
 struct LogMeasurement {
     let writers: Int
     let payloadBytes: Int
@@ -23,12 +23,12 @@ struct LogMeasurement {
         }
     }
 
-    /// What all rounds came to.
+    /// The results of all rounds.
     private struct Results {
         var (one, batch, told, blocked) = (Series(), Series(), Series(), Series())
         var (toldEach, blockedEach) = (Series(), Series())
         var disk: [Double] = []
-        /// What an append writes, and what the disk alone is given.
+        /// The bytes per append, which the raw disk writes too.
         var bytes = 0
     }
 
@@ -53,7 +53,7 @@ struct LogMeasurement {
         results.blockedEach.add(try self.slice(folder, each) { try $0.blocked(self.writers, seconds: $1) })
     }
 
-    /// A stretch of writing to a new log.
+    /// One timed run on a new log.
     private func slice(
         _ folder: TemporaryFolder,
         _ groups: Int,

@@ -4,9 +4,9 @@ import RaftCore
 import RaftLog
 import Synchronization
 
-/// Who appends entries to a log, and how they wait.
+/// Writers that append to a log in different ways.
 final class LogWriters: Sendable {
-    /// What a stretch of writing came to.
+    /// The result of one timed run.
     struct Outcome {
         var appends = 0
         var flushes = 0
@@ -63,7 +63,7 @@ final class LogWriters: Sendable {
         }
     }
 
-    /// One thread appends so many entries at once, and waits.
+    /// One thread appends batches of entries, and waits for each.
     func batches(of count: Int, seconds: Double) throws -> Outcome {
         try self.measure(seconds: seconds) { end in
             while monotonicNanoseconds() < end { try self.append(to: self.groups.count - 1, count: count) }
@@ -80,7 +80,7 @@ final class LogWriters: Sendable {
         let signals = (0..<count).map { _ in DispatchSemaphore(value: 0) }
         return try self.threads(count, seconds: seconds) { number in
             let signal = signals[number]
-            // Index and place in the queue are taken together, so that a group's entries come in order.
+            // Assign the index and enqueue under one lock, so that a group's entries stay in order.
             self.groups[number % self.groups.count].last.withLock { last in
                 self.log.append([self.next(&last, number % self.groups.count, 1)]) { outcome in
                     self.note(outcome)
@@ -123,7 +123,7 @@ final class LogWriters: Sendable {
         }
     }
 
-    /// Writers without threads of their own: each appends its next entry when it is told that the last one is durable.
+    /// Callback-based writers: each appends its next entry when the last one is durable.
     func told(_ count: Int, seconds: Double) throws -> Outcome {
         let finished = DispatchSemaphore(value: 0)
         self.isStopping.store(false, ordering: .relaxed)
@@ -174,7 +174,7 @@ final class LogWriters: Sendable {
     }
 
     private func appendAgain(to group: Int, _ finished: DispatchSemaphore) {
-        // Index and place in the queue are taken together, so that a group's entries come in order.
+        // Assign the index and enqueue under one lock, so that a group's entries stay in order.
         self.groups[group].last.withLock { last in
             self.log.append([self.next(&last, group, 1)]) { outcome in
                 self.note(outcome)

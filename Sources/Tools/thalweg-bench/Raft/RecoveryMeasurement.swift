@@ -90,7 +90,7 @@ struct RecoveryMeasurement {
         return (monotonicNanoseconds() - start).seconds
     }
 
-    /// Takes a file out of the system's cache.
+    /// Evicts a file from the page cache.
     private static func forgetCached(_ path: String) throws {
         let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw BenchError.system("read '\(path)'") }

@@ -1,7 +1,7 @@
 import Identifiers
 import RaftCore
 
-/// Three replicas in one thread, connected by arrays: what the bare core can do.
+/// Three replicas of the bare core in one thread, connected by arrays.
 struct ReplicaTrio {
     private var nodes: [RaftNode] = []
     private var storages: [MemoryStorage] = []

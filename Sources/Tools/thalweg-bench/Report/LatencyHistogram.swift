@@ -4,7 +4,7 @@ struct LatencyHistogram {
     /// Each power of two has 2^7 buckets.
     private static let precisionBits = 7
     private static let bucketsPerPower = 1 << Self.precisionBits
-    /// Longer durations (some 73 minutes) count as this one.
+    /// Longer durations are clamped to this, about 73 minutes.
     private static let longest: UInt64 = (1 << 42) - 1
 
     private var counts = [Int](repeating: 0, count: (43 - Self.precisionBits) * Self.bucketsPerPower)
@@ -19,7 +19,7 @@ struct LatencyHistogram {
         if nanoseconds > self.max { self.max = nanoseconds }
     }
 
-    /// The duration in nanoseconds that the share `quantile` of all does not exceed; 0 if nothing was counted.
+    /// A quantile in nanoseconds; 0 if nothing was recorded.
     func quantile(_ quantile: Double) -> UInt64 {
         guard self.count > 0 else { return 0 }
         let rank = Swift.max(1, Int((quantile * Double(self.count)).rounded(.up)))
@@ -31,7 +31,7 @@ struct LatencyHistogram {
         return self.max
     }
 
-    /// What was counted since this was like `earlier`. Its longest duration is still that of all.
+    /// The durations recorded since the snapshot `earlier`. The maximum is still the overall one.
     func since(_ earlier: LatencyHistogram) -> LatencyHistogram {
         var recent = self
         for (bucket, count) in earlier.counts.enumerated() { recent.counts[bucket] -= count }

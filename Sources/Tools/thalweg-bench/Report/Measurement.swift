@@ -1,6 +1,6 @@
 import JSON
 
-/// What a number counts; decides how people read it.
+/// The unit of a measurement, which determines its formatting.
 enum Unit: String {
     case perSecond = "1/s"
     case nanoseconds = "ns"
@@ -16,7 +16,7 @@ enum Unit: String {
     case percent = "%"
     case cores = "cores"
 
-    /// A number with its unit, at most three digits behind the point.
+    /// A number with its unit, at most three digits after the point.
     func text(_ value: Double) -> String {
         switch self {
         case .perSecond: Self.grouped(value) + " /s"
@@ -56,7 +56,7 @@ enum Unit: String {
     }
 }
 
-/// What a value should be.
+/// A target for a value.
 struct Aim {
     enum Direction: String {
         case atLeast = "at least"
@@ -65,15 +65,15 @@ struct Aim {
 
     let direction: Direction
     let limit: Double
-    /// The worst value that will still do, if there is one.
+    /// The worst acceptable value, if there is one.
     var floor: Double?
 
-    /// What people read in front of the limit.
+    /// The comparison sign shown before the limit.
     var sign: String { self.direction == .atLeast ? "≥ " : "≤ " }
 
     func isMet(by value: Double) -> Bool { self.reaches(value, self.limit) }
 
-    /// Whether a value is no worse than the floor; without a floor nothing less than the aim will do.
+    /// Whether a value is no worse than the floor, or than the aim if there is no floor.
     func isFloorMet(by value: Double) -> Bool { self.reaches(value, self.floor ?? self.limit) }
 
     private func reaches(_ value: Double, _ bound: Double) -> Bool {
@@ -92,9 +92,9 @@ struct Aim {
     }
 }
 
-/// One measured number, what belongs to it, and what it should be.
+/// One measured number, with its details and its target.
 struct Measurement {
-    /// A further number beside the main one.
+    /// A secondary number.
     struct Detail {
         let name: String
         let value: Double
@@ -131,9 +131,9 @@ struct SizeSample {
 }
 
 extension Measurement {
-    /// What several rounds came to: the median, with the lowest and the highest value beside it.
+    /// The median of several rounds, with the lowest and highest values as details.
     ///
-    /// - Parameter values: of the rounds, at least one.
+    /// - Parameter values: one per round, at least one.
     init(id: String, title: String, medianOf values: [Double], unit: Unit) {
         let sorted = values.sorted()
         self.init(id: id, title: title, value: sorted[sorted.count / 2], unit: unit)

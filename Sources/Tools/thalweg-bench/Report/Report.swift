@@ -23,7 +23,7 @@ struct Report {
         Progress.line("\(measurement.title): \(measurement.unit.text(measurement.value))")
     }
 
-    /// Notes that a measurement is left out; that must not look like a measurement that was not asked for.
+    /// Records that a measurement was skipped, so that it is not mistaken for one that was not requested.
     mutating func omit(_ id: String, _ reason: String) {
         self.omissions.append((id, reason))
         Progress.line("NOT MEASURED: \(id): \(reason)")
@@ -79,7 +79,7 @@ struct Report {
         var text = ""
         for (column, cell) in cells.enumerated() {
             let padding = String(repeating: " ", count: widths[column] - cell.count)
-            // Numbers stand right, words left.
+            // Numbers are right-aligned, text left-aligned.
             let isRight = numbers.contains(column)
             text += (column > 0 ? "  " : "") + (isRight ? padding + cell : cell + padding)
         }

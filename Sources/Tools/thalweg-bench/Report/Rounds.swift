@@ -1,4 +1,4 @@
-/// Measurements that take turns in rounds, so that whatever else the machine does meets all of them alike.
+/// Measurements that alternate in rounds, so that other activity on the machine affects all of them equally.
 struct Rounds {
     /// In the order of their first turns.
     private var ids: [String] = []
@@ -10,7 +10,7 @@ struct Rounds {
         self.turns[turn.id, default: []].append(turn)
     }
 
-    /// Of each measurement the turn with the middle value, with its details.
+    /// The median turn of each measurement, with its details.
     var medians: [Measurement] { self.ids.compactMap { self.median($0) } }
 
     func median(_ id: String) -> Measurement? {

@@ -1,4 +1,4 @@
-/// The aims for speed and size, which ``SpeedSummary`` lists; each has the unit of its measurement.
+/// The targets for speed and size that ``SpeedSummary`` lists. Each has the unit of its measurement.
 extension Aim {
     /// Instances of three nodes to puts of etcd.
     static let throughput = Aim(direction: .atLeast, limit: 1, floor: 0.6)
@@ -19,15 +19,15 @@ extension Aim {
     static let processorTime = Aim(direction: .atMost, limit: 190.0 / 187.0, floor: 330.0 / 187.0)
     /// Bytes that three nodes write for an instance.
     static let diskBytes = Aim(direction: .atMost, limit: 6_000, floor: 12_000)
-    /// Percent of the rate that are left beside ten million waiting instances.
+    /// The percentage of the rate that remains with ten million waiting instances.
     static let besideWaiting = Aim(direction: .atLeast, limit: 95, floor: 93)
     /// The time that an empty node takes to that of a copy through TLS.
     static let restore = Aim(direction: .atMost, limit: 1.3, floor: 2)
     /// Milliseconds without an acknowledgement after the worst kill of a leader.
     static let longestFailover = Aim(direction: .atMost, limit: 50, floor: 100)
-    /// Percent of its rate that searches cost the load.
+    /// The percentage by which searches slow the load.
     static let searchCost = Aim(direction: .atMost, limit: 5, floor: 15)
-    /// Milliseconds of a search beside the load, p99.
+    /// The p99 of a search under load, in milliseconds.
     static let busySearch = Aim(direction: .atMost, limit: 50, floor: 200)
     /// Megabytes of an idle server.
     static let idleMemory = Aim(direction: .atMost, limit: 40)

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Why a measurement could not be made. The text is all there is to it: nobody handles one kind differently.
+/// Why a measurement failed. It is only ever reported, so it carries just a message.
 struct BenchError: Error, CustomStringConvertible {
     let description: String
 

@@ -4,8 +4,8 @@ import ProcessKit
 /// The time of the monotonic clock in nanoseconds. Only differences mean something.
 func monotonicNanoseconds() -> UInt64 { UInt64(MonotonicClock.nanoseconds()) }
 
-/// The processor time that this thread has used, in nanoseconds: other programs hardly change it.
-/// - Parameter clock: that of another thread or process, if not this one is meant.
+/// This thread's processor time in nanoseconds, which other programs hardly affect.
+/// - Parameter clock: the clock of another thread or process, to read that instead.
 func processorNanoseconds(clock: clockid_t = CLOCK_THREAD_CPUTIME_ID) -> UInt64 {
     var time = timespec()
     clock_gettime(clock, &time)
@@ -20,8 +20,8 @@ extension UInt64 {
     var seconds: Double { Double(self) / 1e9 }
 }
 
-/// Sleeps, but not through an interruption.
-/// - Throws: when the program is interrupted.
+/// Sleeps until the time is up or the program is interrupted.
+/// - Throws: on an interruption.
 func pause(seconds: Double) throws {
     let end = monotonicNanoseconds() + .nanoseconds(seconds: seconds)
     while true {

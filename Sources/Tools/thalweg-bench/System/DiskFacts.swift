@@ -1,11 +1,11 @@
 import Glibc
 import ProcessKit
 
-/// What the kernel has counted of the disk, or the part of one, that holds a folder: whoever wrote it.
+/// The kernel's counters for the disk or partition that holds a folder. They include all processes' writes.
 struct DiskFacts {
     private static let sectorBytes = 512
 
-    /// The numbers by which the kernel names the disk.
+    /// The device numbers.
     let major: UInt64
     let minor: UInt64
 
@@ -24,7 +24,7 @@ struct DiskFacts {
         self.minor = highMinor | lowMinor
     }
 
-    /// Bytes that were written to the disk so far; nil for a file system that lies on no single disk.
+    /// Bytes that were written to the disk so far; nil for a file system without a single underlying disk.
     var writtenBytes: Int? { Files.text("/proc/diskstats").flatMap { self.writtenBytes(in: $0) } }
 
     /// The same from a text like that of `/proc/diskstats`.

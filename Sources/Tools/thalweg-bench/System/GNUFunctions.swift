@@ -1,6 +1,6 @@
 import Glibc
 
-/// Functions that the C library declares for GNU sources alone: they are looked up by name.
+/// Functions that the C library declares only with `_GNU_SOURCE`, so they are looked up at run time.
 enum GNUFunctions {
     private typealias SetNamespace = @convention(c) (Int32, Int32) -> Int32
     private typealias Poll =
@@ -13,7 +13,7 @@ enum GNUFunctions {
     private static let pollFunction: Poll? = dlsym(nil, "ppoll").map { unsafeBitCast($0, to: Poll.self) }
     private static let controlFunction: Control? = dlsym(nil, "prctl").map { unsafeBitCast($0, to: Control.self) }
 
-    /// Asks the kernel to wake this thread at most so much later than it wants to be woken.
+    /// Sets how late the kernel may wake this thread.
     static func setTimerSlack(nanoseconds: UInt) {
         let option: Int32 = 29  // PR_SET_TIMERSLACK
         _ = Self.controlFunction?(option, nanoseconds, 0, 0, 0)

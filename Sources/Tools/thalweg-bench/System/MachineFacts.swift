@@ -1,7 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// What the numbers depend on.
+/// The properties of the machine that the results depend on.
 struct MachineFacts {
     let cores: Int
     let processor: String
@@ -35,7 +35,7 @@ struct MachineFacts {
         return nil
     }
 
-    /// The mount with the longest path that begins the folder's.
+    /// The mount whose path is the longest prefix of the folder's.
     private static func fileSystem(of folder: String) -> String? {
         guard let resolved = realpath(folder, nil) else { return nil }
         defer { free(resolved) }

@@ -33,7 +33,7 @@ struct ProcessFacts {
     /// Bytes that the process passed to calls that write, to any file.
     var passedBytes: Int { self.counter("wchar:") }
 
-    /// What a thread with this name did so far, in seconds: on a core, and ready without one. Nil if there is none.
+    /// The seconds that the named thread has spent running and waiting for a core; nil if there is no such thread.
     func threadSeconds(_ name: String) -> (running: Double, waiting: Double)? {
         for thread in Files.names(in: self.folder + "/task") {
             let path = "\(self.folder)/task/\(thread)"
@@ -63,13 +63,13 @@ struct ProcessFacts {
     }
 }
 
-/// Processor time of the servers and of this program, what the servers wrote, and what arrived at their disk, from one
-/// moment to another.
+/// Resource use over an interval: the processor time of the servers and of this program, the bytes that the servers
+/// wrote, and those that reached their disk.
 struct Consumption {
     let serverProcessorSeconds: Double
     let ownProcessorSeconds: Double
     let writtenBytes: Int
-    /// Whoever wrote it; nil where that is not known.
+    /// Includes other processes' writes; nil if unknown.
     let diskBytes: Int?
 
     /// The totals until now.

@@ -1,7 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// Gives each of some processes no more than a share of one processor, as if it had a slow machine of its own.
+/// Limits each of some processes to a share of one processor, as if it had its own slow machine.
 struct ProcessorLimit {
     /// The control groups that limit processor time.
     struct Hierarchy: Equatable {
@@ -11,8 +11,7 @@ struct ProcessorLimit {
 
         var root: String { self.version == 1 ? "/sys/fs/cgroup/cpu" : "/sys/fs/cgroup" }
 
-        /// Reads the text of `/proc/self/cgroup`. Where both versions are mounted, the first has the processor if it
-        /// names it.
+        /// Parses `/proc/self/cgroup`. If both versions are mounted, version 1 is used if it has the `cpu` controller.
         static func named(in text: String) -> Hierarchy? {
             var found: Hierarchy?
             for line in text.split(separator: "\n") {
@@ -26,7 +25,7 @@ struct ProcessorLimit {
         }
     }
 
-    /// Short, so that no node is held for as long as it takes to suspect a leader.
+    /// Short, so that no node is paused for as long as an election timeout.
     static let periodMicroseconds = 20_000
 
     /// Of one processor; at least 5, since the kernel takes no quota below a millisecond.
@@ -34,7 +33,7 @@ struct ProcessorLimit {
     /// Nil where no control groups can be made: signals are used then.
     private var hierarchy: Hierarchy?
 
-    /// Finds out by a trial which means this machine allows.
+    /// Probes which mechanism this machine allows.
     init(percent: Int) {
         self.percent = percent
         self.hierarchy = nil
@@ -44,7 +43,7 @@ struct ProcessorLimit {
         rmdir(folder)
     }
 
-    /// How it is done, for people.
+    /// The mechanism, for the report.
     var means: String { self.hierarchy.map { "cgroup v\($0.version)" } ?? "SIGSTOP" }
 
     /// Runs `body` while the processes, which are children of this one, are limited.
@@ -75,7 +74,7 @@ struct ProcessorLimit {
             : [("cpu.max", "\(quota) \(period)")]
         guard mkdir(folder, 0o755) == 0 else { throw BenchError.system("make the control group '\(folder)'") }
         for (name, value) in settings {
-            // In an ordinary folder the file would be made, and limit nothing.
+            // In an ordinary folder the write would create the file and limit nothing.
             guard Files.exists("\(folder)/\(name)") else {
                 throw BenchError("Expected '\(name)' in the control group '\(folder)', but it is not there")
             }

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Lines for who waits, on standard error, so that standard output holds the result alone.
+/// Progress messages go to standard error, so that standard output holds only the result.
 enum Progress {
     static func line(_ text: String) {
         let bytes = Array((text + "\n").utf8)

@@ -8,7 +8,7 @@ struct ServerLauncher {
     /// Where the servers' standard error goes.
     let logPath: String
 
-    /// Starts a server and waits until it says on which port it listens.
+    /// Starts a server and waits until it announces its port.
     /// - Parameter arguments: what follows `serve --data FOLDER --port 0`.
     func start(data: String, arguments: [String] = []) throws -> ServerProcess {
         try ServerProcess(
@@ -91,7 +91,7 @@ final class ServerProcess {
         return UInt16(authority[authority.index(after: colon)...])
     }
 
-    /// Asks the server to end, and ends it if it has not done so in time.
+    /// Stops the server, and kills it if it has not exited in time.
     func stop() {
         if self.process.isRunning, self.process.stop(seconds: 30) == .signaled(SIGKILL) {
             Progress.line("process \(self.processID) did not end by itself and was killed")
@@ -99,7 +99,7 @@ final class ServerProcess {
         self.closeOutput()
     }
 
-    /// Ends the server as a crash would.
+    /// Kills the server, as in a crash.
     func killNow() {
         self.process.kill()
         self.closeOutput()

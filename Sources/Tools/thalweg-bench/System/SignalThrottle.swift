@@ -9,7 +9,7 @@ final class SignalThrottle: Sendable {
         let share: Double
         var credit = 0.0
 
-        /// Accounts for a stretch of time. Debts are kept, savings only as far as one period gives them.
+        /// Accounts for an interval. Debt is kept in full, and credit is capped at one period's worth.
         /// - Returns: whether the process may run.
         mutating func account(elapsed: UInt64, used: UInt64) -> Bool {
             let most = self.share * Double(ProcessorLimit.periodMicroseconds) * 1_000

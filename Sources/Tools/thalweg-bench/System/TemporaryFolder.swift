@@ -12,7 +12,7 @@ final class TemporaryFolder {
         try Files.makeFolder(self.path)
     }
 
-    /// A path in the folder at which there is nothing yet.
+    /// A new, unused path in the folder.
     func newPath(_ name: String) -> String {
         self.nextNumber += 1
         return "\(self.path)/\(self.nextNumber)-\(name)"

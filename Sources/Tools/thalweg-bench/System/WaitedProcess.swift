@@ -2,8 +2,7 @@ import Glibc
 import ProcessKit
 
 extension ChildProcess {
-    /// Waits until the process has ended by itself, unless this program is interrupted; kills it when that takes too
-    /// long.
+    /// Waits until the process exits or this program is interrupted, and kills it on a timeout.
     /// - Returns: its exit code, or nil if a signal ended it.
     func wait(seconds: Double) throws -> Int32? {
         let deadline = monotonicNanoseconds() + .nanoseconds(seconds: seconds)
