@@ -1,4 +1,4 @@
-/// How often something may still be done: a token bucket.
+/// A token bucket for rate limiting.
 package struct Allowance: Sendable {
     private let burst: Double
     let perSecond: Double
@@ -34,7 +34,7 @@ package struct Allowance: Sendable {
 }
 
 extension Dictionary where Value == Allowance {
-    /// Removes those of which nothing is used: they are the same as none.
+    /// Removes full buckets, which are equivalent to absent ones.
     mutating func sweep(at now: ContinuousClock.Instant) {
         self = filter { entry in
             var allowance = entry.value

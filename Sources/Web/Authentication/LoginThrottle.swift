@@ -1,7 +1,7 @@
 import Hashing
 
-/// Decides which passwords are known, which are worth a slow hash, and which have to wait
-/// (`docs/internals/security.md`). No account is ever locked: all limits are by the address that tries.
+/// Decides whether a password is cached, should be hashed, or is throttled (`docs/internals/security.md`). Accounts are
+/// never locked: all limits apply to the source address.
 struct LoginThrottle {
     enum Decision: Equatable {
         case known
@@ -20,8 +20,8 @@ struct LoginThrottle {
     static let guessBurst = 10.0
     private static let tableLimit = 10_000
 
-    /// Passwords that were right. Comparing with one takes no time, so guesses against it are counted too: otherwise
-    /// whoever shares the address could try passwords at full speed and look for the one that is not told to wait.
+    /// Verified passwords. Comparing with them is fast, so these guesses are limited too. Otherwise an attacker at the
+    /// same address could try passwords at full speed and look for the one that is not throttled.
     private var known: [Pair: (digest: [UInt8], guesses: Allowance)] = [:]
     private var sources: [String: Allowance] = [:]
     private var lastSweep: ContinuousClock.Instant?
@@ -39,14 +39,14 @@ struct LoginThrottle {
         return allowance.take(at: now) ? .hash(rank: rank) : .wait
     }
 
-    /// A right password costs its address nothing.
+    /// A correct password does not count against its address.
     mutating func noteRight(_ digest: [UInt8], of pair: Pair, at now: ContinuousClock.Instant) {
         sources[pair.source]?.giveBack()
         if known.count >= Self.tableLimit { known = [:] }
         known[pair] = (digest, Allowance(burst: Self.guessBurst, perSecond: 1, at: now))
     }
 
-    /// Addresses for which there is no room share one allowance.
+    /// Addresses that do not fit into the table share one bucket.
     private mutating func place(of source: String, at now: ContinuousClock.Instant) -> String {
         guard sources.count >= Self.tableLimit, sources[source] == nil else { return source }
         if lastSweep.map({ now - $0 > .seconds(1) }) ?? true {

@@ -18,8 +18,8 @@ package final class RateLimiter: Sendable {
 
     /// Counts a request.
     ///
-    /// - Parameter rate: requests a second; another one than before starts a new bucket.
-    /// - Returns: false if it is one too many.
+    /// - Parameter rate: requests a second; a different rate starts a new bucket.
+    /// - Returns: false if the request exceeds the rate.
     package func admits(_ name: String, rate: Int64, at now: ContinuousClock.Instant = .now) -> Bool {
         state.withLock { state in
             if state.buckets.count >= state.sweepAt {

@@ -1,14 +1,15 @@
 import COpenSSL
 import Hashing
 
-/// Encrypts what has to be read again: AES-256-GCM, by OpenSSL. A sealed text names its key, so keys can be changed.
+/// Encrypts secrets that must be read back, with OpenSSL's AES-256-GCM. A ciphertext names its key, so keys can be
+/// rotated.
 package struct SecretBox: Sendable {
     private static let keyBytes = 32
     private static let nameBytes = 4
     private static let nonceBytes = 12
     private static let tagBytes = 16
 
-    /// The first one seals; all of them open.
+    /// The first key encrypts; all of them decrypt.
     private let keys: [[UInt8]]
 
     /// Nil unless the text has one key of 64 hexadecimal digits on each line.
@@ -19,9 +20,9 @@ package struct SecretBox: Sendable {
     }
 
     /// - Parameters:
-    ///   - context: what the secret belongs to. It opens only with the same.
-    ///   - isRepeatable: whether the same secret and context give the same text. The nonce is then their signature,
-    ///     under a key that is used for nothing else.
+    ///   - context: associated data. Decryption needs the same context.
+    ///   - isRepeatable: whether the same secret and context give the same ciphertext. The nonce is then their
+    ///     signature, under a key that is used for nothing else.
     package func seal(_ secret: [UInt8], context: [UInt8], isRepeatable: Bool = false) -> String {
         let nonceKey = Digest.signature(of: Array("nonce".utf8), key: keys[0])
         let nonce =
@@ -60,7 +61,7 @@ package struct SecretBox: Sendable {
             EVP_CIPHER_CTX_free(cipher)
             ERR_clear_error()
         }
-        // GCM writes nothing at its end, but wants a place for it.
+        // GCM's final step writes nothing, but needs a buffer.
         var (output, rest) = ([UInt8](repeating: 0, count: input.count + 1), [UInt8](repeating: 0, count: tagBytes))
         var count: Int32 = 0
         guard EVP_CipherInit_ex(cipher, EVP_aes_256_gcm(), nil, key, nonce, encrypts ? 1 : 0) == 1,

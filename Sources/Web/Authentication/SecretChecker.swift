@@ -1,17 +1,17 @@
 import Hashing
 import Synchronization
 
-/// What a secret was found to be.
 package enum Verdict: Sendable {
     case right
     case wrong
-    /// It was not looked at: there were too many wrong ones.
+    /// Not checked, because there were too many failures.
     case throttled
 }
 
-/// What one connection has shown so far.
+/// The credentials that one connection has already proved.
 package final class ConnectionProof: Sendable {
-    /// A connection that has sent a wrong password may be a proxy's, which a guesser shares: it gets no short cut.
+    /// A connection that has sent a wrong password may be a proxy's and shared with an attacker, so it gets no fast
+    /// path.
     fileprivate let state = Mutex<(digest: [UInt8], isTainted: Bool)>(([], false))
 
     package init() {}
@@ -22,9 +22,9 @@ package final class ConnectionProof: Sendable {
 package final class SecretChecker: Sendable {
     private struct State {
         var throttle = LoginThrottle()
-        /// Hashes under way, which requests with the same password from the same address share.
+        /// Hashes in progress, which requests with the same password from the same address share.
         var running: [[UInt8]: Task<Verdict, Never>] = [:]
-        /// Digests of tokens that were right, by their stored hash.
+        /// Digests of verified tokens, by their stored hash.
         var tokens: [[UInt8]: [UInt8]] = [:]
     }
 
@@ -49,7 +49,7 @@ package final class SecretChecker: Sendable {
     }
 
     /// - Parameters:
-    ///   - hash: empty if there is no such user, which takes just as long to say.
+    ///   - hash: empty if there is no such user, which takes just as long to check.
     ///   - source: the client's address.
     package func check(
         password: [UInt8],
@@ -59,7 +59,7 @@ package final class SecretChecker: Sendable {
         on connection: ConnectionProof
     ) async -> Verdict {
         let hash = hash.isEmpty ? SecretHash.decoy : hash
-        // With the name, or unknown users would share their hashes under way, and known ones would not.
+        // Includes the name. Otherwise unknown users would share hashes in progress, unlike known users.
         let digest = Digest.of(pepper + hash + username.utf8 + [0xFF] + password)
         if connection.state.withLock({ !$0.isTainted && Digest.areEqual($0.digest, digest) }) { return .right }
         let verdict = await check(password, digest, LoginThrottle.Pair(source: source, storedHash: hash))

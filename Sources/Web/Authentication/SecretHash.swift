@@ -50,7 +50,7 @@ package enum SecretHash {
     /// Two hexadecimal digits for each random byte.
     package static func randomText(bytes count: Int) -> String { Digest.hexadecimal(randomBytes(count)) }
 
-    /// Compares in a time that tells nothing of either.
+    /// Compares in constant time.
     package static func areEqual(_ left: String, _ right: String) -> Bool {
         Digest.areEqual(Digest.of(Array(left.utf8)), Digest.of(Array(right.utf8)))
     }

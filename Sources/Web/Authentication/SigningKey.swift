@@ -10,7 +10,7 @@ struct SigningKey: Hashable, Sendable {
 
     private static let keyLimit = 64
 
-    /// The keys of a set that are meant for signatures; all others are passed over.
+    /// The signature keys of a key set. Other keys are skipped.
     static func all(in document: [UInt8]) -> [SigningKey] {
         let keys = (try? JSONParser.parse(document))?.objectValue?["keys"]?.arrayValue ?? []
         return keys.prefix(keyLimit).compactMap(\.objectValue).flatMap { key in

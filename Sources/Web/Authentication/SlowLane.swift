@@ -1,18 +1,18 @@
 import Dispatch
 import Synchronization
 
-/// Does slow work one piece at a time, on a thread that serves no connection. However much is asked of it, it takes one
-/// core at most and keeps a bounded queue.
+/// Runs slow jobs one at a time, on a thread that serves no connection. It uses at most one core and has a bounded
+/// queue.
 package final class SlowLane: Sendable {
     private struct Job {
         let rank: Int
-        /// Called with false if the job is turned away.
+        /// Called with false if the job is rejected.
         let finish: @Sendable (Bool) -> Void
     }
 
     private let limit: Int
     private let queue: DispatchQueue
-    /// By rank, and within a rank in the order in which they came.
+    /// Ordered by rank, then by arrival.
     private let jobs = Mutex<[Job]>([])
 
     package init(_ name: String, limit: Int) {
@@ -20,8 +20,8 @@ package final class SlowLane: Sendable {
         queue = DispatchQueue(label: name)
     }
 
-    /// - Parameter rank: lower ones go first, and the highest is turned away when the queue is full.
-    /// - Returns: nil if it was turned away.
+    /// - Parameter rank: lower ones go first, and the highest is rejected when the queue is full.
+    /// - Returns: nil if the job was rejected.
     package func run<Value: Sendable>(rank: Int = 0, _ work: @escaping @Sendable () -> Value) async -> Value? {
         await withCheckedContinuation { waiter in
             let job = Job(rank: rank) { waiter.resume(returning: $0 ? work() : nil) }

@@ -1,6 +1,6 @@
 package import JSON
 
-/// A JSON Web Token in its compact form (RFC 7519), taken apart but not yet trusted.
+/// A JSON Web Token in its compact form (RFC 7519), parsed but not yet verified.
 struct WebToken: Sendable {
     private static let byteLimit = 16 << 10
 
@@ -34,7 +34,7 @@ struct WebToken: Sendable {
     func mayBeSigned(by key: SigningKey) -> Bool { keyID == nil || key.id == keyID }
 }
 
-/// What an identity provider says about whoever shows one of its tokens.
+/// The claims of an identity provider's token.
 package struct ProviderClaims: Sendable {
     /// By how many seconds the provider's clock may differ from this node's.
     private static let skew = 60.0
@@ -103,6 +103,6 @@ package struct ProviderClaims: Sendable {
 /// Why a provider's token was not accepted.
 package enum ProviderFailure: Error, Equatable {
     case invalid(String)
-    /// The provider's keys could not be had, or the node is too busy.
+    /// The provider's keys could not be fetched, or the node is too busy.
     case unavailable
 }

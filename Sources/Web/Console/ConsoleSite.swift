@@ -2,10 +2,9 @@ import CConsoleSite
 import Checksum
 import Compression
 
-/// The pages for browsers, out of the binary.
+/// The console's embedded files.
 ///
-/// The page names its assets with the site's version in their paths. What is under such a path never changes, and no
-/// browser mixes files of two versions.
+/// Asset paths contain the site's version, so their content never changes and no browser mixes files of two versions.
 package struct ConsoleSite: Sendable {
     package struct File: Sendable {
         /// With the character set.
@@ -13,11 +12,11 @@ package struct ConsoleSite: Sendable {
         package let content: [UInt8]
         /// The content as a frame of Zstandard; nil if that would not be shorter.
         package let frame: [UInt8]?
-        /// Whether there will never be anything else under the file's path.
+        /// Whether the content at this path is immutable.
         package let isForEver: Bool
     }
 
-    /// Another one as soon as any file is another one; letters and digits.
+    /// Letters and digits. It changes whenever any file changes.
     package let version: String
     private let files: [String: File]
 

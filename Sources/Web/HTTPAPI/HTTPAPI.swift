@@ -13,10 +13,10 @@ package protocol APIServer: Service {
         -> any Service
 }
 
-/// Camunda 8's REST API, what operators ask of a node, and the console, over HTTP/1.1 and HTTP/2.
+/// Camunda 8's REST API, the operations API and the console, over HTTP/1.1 and HTTP/2.
 package enum HTTPAPI {
-    /// Makes the server. It is a `Service`: it runs inside a service group; at a graceful shutdown it stops accepting,
-    /// ends long polls and answers what is being worked on.
+    /// Creates the server, a `Service` that runs in a service group. On graceful shutdown it stops accepting, ends long
+    /// polls and completes the requests in progress.
     ///
     /// - Parameters:
     ///   - gate: nil lets everybody do everything.

@@ -1,7 +1,7 @@
 package import Gateway
 import StateMachine
 
-/// Where and within which bounds the API is served. Which addresses are safe is decided by the caller.
+/// The API's address and limits. The caller decides which addresses are safe.
 package struct HTTPAPIConfiguration: Sendable {
     /// Bounds for what clients may send and for how long they may wait.
     package struct Limits: Hashable, Sendable {
@@ -23,7 +23,7 @@ package struct HTTPAPIConfiguration: Sendable {
         package var streamCount = 100
         /// Requests a second from one address; nil for no limit.
         package var addressRate: Int64?
-        /// Bytes of large requests that are being read or worked on, and again of answers; see `BodyRooms`.
+        /// Memory for large requests in progress, and the same amount again for responses; see `BodyRooms`.
         package var bytesInFlight = 256 << 20
         /// Bytes of large bodies that wait on the disk; see `Spool`.
         package var spoolBytes = 1 << 30
@@ -31,9 +31,9 @@ package struct HTTPAPIConfiguration: Sendable {
         package var handshakeTimeout: Duration = .seconds(20)
         /// How long a body may take to arrive.
         package var bodyTimeout: Duration = .seconds(60)
-        /// How long a connection may be silent while no request is being worked on.
+        /// How long a connection may be idle while no request is in progress.
         package var idleTimeout: Duration = .seconds(75)
-        /// How long a client waits for the answer to a command.
+        /// How long a client waits for the result of a command.
         package var commandTimeout: Duration = .seconds(10)
         /// How long an operator waits for a change of the cluster's members or of its leader.
         package var administrationTimeout: Duration = .seconds(30)
@@ -50,10 +50,10 @@ package struct HTTPAPIConfiguration: Sendable {
     package var host: String
     /// 0 takes any free port; see `onServerRunning` of `makeServer`.
     package var port: Int
-    /// A socket that listens already, to be served instead of a new one.
+    /// A listening socket to use instead of a new one.
     package var inheritedSocket: Int32?
     package var limits: Limits
-    /// A file that the server may make and remove, for bodies that are on their way; nil keeps them in memory.
+    /// A temporary file for bodies in transit; nil keeps them in memory.
     package var spoolPath: String?
     /// Nil serves plain text.
     package var tls: ServerTLS?

@@ -29,7 +29,7 @@ package final class AuditNote: Sendable {
     /// For a user who has just logged in.
     package func set(actor: String) { self.state.withLock { $0.actorID = actor } }
     package func set(entity: String) { self.state.withLock { $0.entity = entity } }
-    /// Why a change was asked for, or by which rule it was denied.
+    /// The reason for a change, or the rule that denied it.
     package func set(description: String) { self.state.withLock { $0.description = description } }
     package func set(related: String) { self.state.withLock { $0.related = related } }
     package func set(tenantID: String) { self.state.withLock { $0.tenantID = tenantID } }

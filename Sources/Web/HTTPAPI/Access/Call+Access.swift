@@ -7,13 +7,13 @@ extension Call {
     /// Nil on a server without login, where everybody may do everything.
     package var access: Access? { self.caller?.access }
 
-    /// The command with the caller's rights, which its group checks. Every command of a client goes through here.
+    /// The command with the caller's permissions, which its group checks. Every command of a client goes through here.
     package func signed(_ command: Command) -> Command {
         guard let caller else { return command }
         return Command(command.content, by: Requester(caller.access))
     }
 
-    /// Runs a check of rights here, not in a group.
+    /// Checks permissions on this node, not in a group.
     package func authorize(_ check: (Access) throws -> Void) throws {
         guard let access else { return }
         do { try check(access) } catch let rejection as Rejection { throw Problem.forbidden(rejection.reason) }

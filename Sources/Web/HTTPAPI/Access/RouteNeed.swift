@@ -1,14 +1,14 @@
 package import StateMachine
 
-/// What a route needs on a server with login.
+/// The authorization that a route requires on a server with login.
 package enum RouteNeed: Hashable, Sendable {
     /// No credentials.
     case open
-    /// Any valid credentials. What the route reads is filtered, and it shows nothing else that needs a right.
+    /// Any valid credentials. What the route reads is filtered, and it shows nothing else that needs a permission.
     case login
-    /// One of these permissions on some resource. On which, the group checks when it executes the command.
+    /// One of these permissions on some resource. The group checks the specific resource when it executes the command.
     case oneOf([Permission])
-    /// What concerns all tenants: the permission, and membership in the default tenant.
+    /// For operations that affect all tenants: the permission, and membership in the default tenant.
     case cluster(Permission)
     case administrator
 

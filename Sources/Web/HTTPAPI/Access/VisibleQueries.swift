@@ -31,7 +31,7 @@ struct VisibleQueries: QueryGateway {
         else { return nil }
         let grants = self.grants(of: viewer)
         if SearchFilter.all(grants).passes(row) { return row }
-        // What the row alone does not show, a search does.
+        // If the row alone does not decide, a search does.
         let filter = SearchFilter.all([.compare(field: 0, .equal, values: [.key(key)])] + grants)
         if !grants.contains(Viewer.nothing) {
             let page = try await self.all.search(.init(view: view, filter: filter, limit: 1), consistency: consistency)

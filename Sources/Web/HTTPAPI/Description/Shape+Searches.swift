@@ -1,6 +1,6 @@
 package import StateMachine
 
-/// The shapes of searches and of their rows follow from the views, as what the server accepts and writes does.
+/// The shapes of searches and their rows are derived from the views, like the server's parsing and output.
 extension Shape {
     /// A row as `RowWriter` writes it.
     package static func item(_ view: View) -> Shape {
@@ -41,7 +41,7 @@ extension Shape {
         return schema.view.allowsAlternatives ? conditions.and(["$or?": .list(conditions)]) : conditions
     }
 
-    /// Nil for what is refused, and for what the route describes itself.
+    /// Nil for unsupported filters, and for those that the route describes itself.
     private static func condition(_ rule: SearchSchema.Rule, _ view: View) -> Shape? {
         switch rule {
         case .field(let field): condition(view.fields[field].type)

@@ -11,13 +11,13 @@ package indirect enum Shape: Sendable {
         var shape: Shape
     }
 
-    /// A schema as it is.
+    /// A literal JSON Schema.
     case plain(JSONValue)
     case list(Shape)
     /// A request's object refuses further properties unless it `isOpen`.
     case object([Property], isOpen: Bool = false)
     case anyOf([Shape])
-    /// Stands among the document's components, and gives generated clients a type's name.
+    /// Listed in the document's components, which gives generated clients a type name.
     case named(String, Shape)
 
     package static let anything = Shape.plain(.object(JSONObject()))
@@ -65,7 +65,7 @@ package indirect enum Shape: Sendable {
     /// The same object, but further properties are ignored.
     package var open: Shape { .object(self.properties, isOpen: true) }
 
-    /// Those of an object; none for anything else.
+    /// The properties of an object; empty for other shapes.
     var properties: [Property] {
         switch self {
         case .object(let properties, _): properties
@@ -96,8 +96,8 @@ extension Shape: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral {
 
 extension Shape {
     /// - Parameters:
-    ///   - isRequest: objects of answers are left open, because a later version may add to them.
-    ///   - components: gets what has a name.
+    ///   - isRequest: objects of responses are left open, because a later version may add to them.
+    ///   - components: collects the named shapes.
     func schema(isRequest: Bool, _ components: inout JSONObject) -> JSONValue {
         switch self {
         case .plain(let schema): return schema

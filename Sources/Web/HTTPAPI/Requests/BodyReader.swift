@@ -3,18 +3,18 @@ import NIOCore
 
 /// Bytes that are read once, from the first to the last.
 package protocol ByteSource: AnyObject {
-    /// Hands over so many bytes, piece by piece; fewer only at the end.
+    /// Passes `count` bytes to `take` in chunks; fewer only at the end.
     func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws
 }
 
 extension ByteSource {
-    /// Appends until there are so many; fewer only at the end.
+    /// Appends until `bytes` has `count` bytes, or the source ends.
     package func fill(_ bytes: inout [UInt8], to count: Int) async throws {
         try await self.read(count - bytes.count) { bytes.append(contentsOf: $0.assumingMemoryBound(to: UInt8.self)) }
     }
 }
 
-/// The body of a request to a route with `BodyUse.stream`, whether it was collected or is still coming.
+/// The body of a request to a route with `BodyUse.stream`, whether it was buffered or is still arriving.
 package final class BodyReader: ByteSource {
     private let pipe: BodyPipe?
     private var pieces: ArraySlice<ByteBuffer>
@@ -40,7 +40,8 @@ package final class BodyReader: ByteSource {
     }
 }
 
-/// Reads a `multipart/form-data` body part by part, with no part whole in memory. As a source it gives the present one.
+/// Reads a `multipart/form-data` body part by part, without buffering a whole part. As a `ByteSource` it yields the
+/// current part.
 package final class PartReader: ByteSource {
     package struct Head {
         package var name = ""
@@ -64,7 +65,7 @@ package final class PartReader: ByteSource {
         self.delimiter = Self.lineEnd + Array("--\(try MultipartBody.boundary(contentType))".utf8)
     }
 
-    /// Goes on to the next part; nil behind the last. The one before must have been read to its end.
+    /// Advances to the next part; nil after the last. The previous part must have been read to its end.
     package func next() async throws -> Head? {
         var preamble: [UInt8] = []
         try await self.fill(&preamble, to: Self.headBytes)
@@ -107,13 +108,13 @@ package final class PartReader: ByteSource {
         }
     }
 
-    /// Reads what is behind the last part.
+    /// Reads the epilogue after the last part.
     package func finish() async throws {
         var epilogue: [UInt8] = []
         try await self.source.fill(&epilogue, to: Self.headBytes)
     }
 
-    /// Has so many bytes in the window, unless the body ends before.
+    /// Fills the window to `count` bytes, unless the body ends first.
     private func load(_ count: Int) async throws {
         guard self.window.count - self.position < count else { return }
         var window = Array(self.window[self.position...])

@@ -16,7 +16,7 @@ extension Call {
         }
     }
 
-    /// What the query parameter `consistency` asks for: with `stale` this node answers from what it has.
+    /// The query parameter `consistency`. With `stale`, this node responds from its local state.
     package func consistency() throws(Problem) -> ReadConsistency {
         switch self.queryValue("consistency") {
         case nil, "linearizable": return .linearizable
@@ -29,7 +29,7 @@ extension Call {
         }
     }
 
-    /// Refuses query parameters that the operation does not have: who sends one relies on it.
+    /// Rejects unknown query parameters, because a client that sends one relies on it.
     package func checkQuery(_ known: [String]) throws(Problem) {
         for pair in self.request.target.query.split(separator: "&") {
             let name = pair.prefix { $0 != "=" }

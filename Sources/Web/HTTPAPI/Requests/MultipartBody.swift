@@ -1,5 +1,5 @@
-/// The parts of a `multipart/form-data` body (RFC 7578 over RFC 2046). Works on collected bytes whose number the caller
-/// has bounded; parts, their header fields and the sizes of those are bounded here.
+/// The parts of a `multipart/form-data` body (RFC 7578 over RFC 2046). The caller limits the size of the body. This
+/// type limits the number of parts and the size of their headers.
 package struct MultipartBody {
     package struct Part: Hashable {
         package var name: String
@@ -45,7 +45,7 @@ package struct MultipartBody {
     }
 
     private static func parts(of bytes: [UInt8], delimiter: [UInt8]) throws(Problem) -> [Part] {
-        // What stands before the first delimiter is a preamble without meaning.
+        // Ignores the preamble before the first delimiter.
         guard var position = Self.endOfDelimiter(delimiter, in: bytes, from: 0)?.end else {
             throw .invalid("Expected a multipart body with its boundary at the begin of a line, but got none")
         }
@@ -69,7 +69,7 @@ package struct MultipartBody {
         return parts
     }
 
-    /// Finds the next delimiter at the begin of a line; `start` is where the line break before it begins.
+    /// Finds the next delimiter at the start of a line; `start` is where the line break before it begins.
     private static func endOfDelimiter(
         _ delimiter: [UInt8],
         in bytes: [UInt8],
@@ -98,7 +98,7 @@ package struct MultipartBody {
         return position
     }
 
-    /// The position behind the empty line that ends the header fields.
+    /// The position after the empty line that ends the header fields.
     private static func endOfHeaders(in bytes: [UInt8], from first: Int) throws(Problem) -> Int {
         var position = first
         while position < bytes.count, position - first <= Self.headerBytesLimit {

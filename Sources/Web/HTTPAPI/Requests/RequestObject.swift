@@ -46,7 +46,7 @@ package struct RequestObject {
 
     // MARK: Members
 
-    /// Where the value of a property stands; nil if it is absent or null.
+    /// The byte range of a property's value; nil if it is absent or null.
     private func range(_ name: String) -> Range<Int>? {
         for member in self.members where member.key == name {
             return self.bytes[member.value.lowerBound] == UInt8(ascii: "n") ? nil : member.value

@@ -1,7 +1,6 @@
 package import JSON
 package import StateMachine
 
-/// Members in the forms this API uses.
 extension JSONWriter {
     /// A key as a string of digits.
     package mutating func keyMember(_ name: String, _ key: Key) {

@@ -5,7 +5,7 @@ extension Problem {
     private static let instanceLengthLimit = 512
     private static let detailLengthLimit = 8192
 
-    /// The response, naming the path that was asked for.
+    /// The response, which includes the request's path.
     package func response(path: String) -> Response {
         var writer = JSONWriter()
         writer.beginObject()

@@ -1,15 +1,15 @@
 package import StateMachine
 
-/// Why a request was not carried out; rendered as `application/problem+json` (RFC 9457).
+/// Why a request failed; rendered as `application/problem+json` (RFC 9457).
 package struct Problem: Error, Hashable {
     package var status: Int
-    /// A short name of the kind of problem; for refusals of the engine their code.
+    /// A short name for the kind of problem. For a rejection by the engine, its code.
     package var title: String
-    /// "Expected X, but got Y".
+    /// What is wrong, and what to do about it.
     package var detail: String
     /// For 405: what may be done instead.
     let allowedMethods: [String]
-    /// For 504: the process instance that was created all the same.
+    /// For 504: the process instance that was created despite the timeout.
     let processInstanceKey: Key?
 
     package init(
@@ -23,7 +23,7 @@ package struct Problem: Error, Hashable {
         (self.allowedMethods, self.processInstanceKey) = (allowedMethods, processInstanceKey)
     }
 
-    /// The caller sent what it must not send.
+    /// 400: the request is invalid.
     package static func invalid(_ detail: String) -> Problem {
         Problem(status: 400, title: "INVALID_ARGUMENT", detail: detail)
     }

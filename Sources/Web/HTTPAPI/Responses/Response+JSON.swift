@@ -12,7 +12,7 @@ extension Response {
         .bytes(value.serialized(), contentType: "application/json")
     }
 
-    /// A stream of server-sent events, which neither browsers nor proxies are to keep.
+    /// A stream of server-sent events, which neither browsers nor proxies may cache.
     package static func events(_ feed: @escaping @Sendable (_ write: FeedWriter) async -> Void) -> Response {
         var response = Response(status: 200, contentType: "text/event-stream", fields: [("X-Accel-Buffering", "no")])
         response.feed = feed
@@ -27,7 +27,7 @@ extension Response {
         return response
     }
 
-    /// 204, done.
+    /// 204 No Content.
     package static func done() -> Response { Response(status: 204) }
 
     package static func text(_ text: String, contentType: String = "text/plain; charset=utf-8") -> Response {
@@ -38,9 +38,9 @@ extension Response {
         Response(status: 200, contentType: contentType, body: ByteBuffer(bytes: bytes))
     }
 
-    /// Says so if the answer to a query may be older than what the cluster has acknowledged.
+    /// Adds a header if the response may be stale.
     ///
-    /// - Parameter page: of a search; the groups that it leaves out are named.
+    /// - Parameter page: a search result, whose missing groups are listed too.
     package func answering(_ call: Call, with page: SearchPage? = nil) throws(Problem) -> Response {
         guard try call.consistency() == .stale else { return self }
         var response = self

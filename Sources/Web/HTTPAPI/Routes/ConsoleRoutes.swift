@@ -16,7 +16,7 @@ enum ConsoleRoutes {
         "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; "
         + "object-src 'none'"
 
-    /// A page may ask the other nodes whether they run, so that it can go on there.
+    /// Lets a page probe the other nodes, so that it can fail over to them.
     private static func policy(_ call: Call) -> String {
         let others = call.backend.configuration.console.addresses
         return others.isEmpty

@@ -2,7 +2,7 @@ import Gateway
 import NIOHTTP1
 import StateMachine
 
-/// What operators and their tools ask a node.
+/// Endpoints for operators and their tools.
 enum OperationRoutes {
 
     static let routes: [Route] = [
@@ -48,12 +48,12 @@ enum OperationRoutes {
         if let reason = await call.backend.status.notReadyReason() {
             throw Problem(status: 503, title: "UNAVAILABLE", detail: reason)
         }
-        // It takes commands, which others execute; only its own searches wait.
+        // A lagging node still accepts commands, which other nodes execute. Only its own searches wait.
         if let reason = await call.backend.status.lagReason() { return .text("ready, but behind: \(reason)\n") }
         return .text("ready\n")
     }
 
-    /// Reads the body and does nothing: what a request costs without its command. The measure for benchmarks.
+    /// Reads the body and does nothing. Benchmarks use it to measure the cost of a request without a command.
     @Sendable
     private static func echo(_ call: Call) async throws -> Response {
         _ = try call.jsonBody()

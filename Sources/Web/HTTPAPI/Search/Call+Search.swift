@@ -4,7 +4,7 @@ package import StateMachine
 
 /// Searches and single rows.
 extension Call {
-    /// Runs a query as consistently as the client wants it, turning its error into a problem.
+    /// Runs a query at the requested consistency, and converts its error to a problem.
     package func queries<Value>(
         _ query: (any QueryGateway, ReadConsistency) async throws -> Value
     ) async throws -> Value {
@@ -47,7 +47,7 @@ extension Call {
         return try await self.seeingAll.queries(query)
     }
 
-    /// Answers a search with the view's documented schema, or with `schema`.
+    /// Responds to a search with the view's documented schema, or with `schema`.
     package func search(
         _ view: View,
         schema: SearchSchema? = nil,
@@ -59,7 +59,7 @@ extension Call {
         return try await self.answer(request, schema, form)
     }
 
-    /// Runs a search, and answers with its rows.
+    /// Runs a search, and responds with its rows.
     package func answer(_ request: SearchRequest, _ schema: SearchSchema, _ form: RowWriter.Form = .other) async throws
         -> Response
     {
@@ -68,12 +68,12 @@ extension Call {
         }
     }
 
-    /// Writes the items that some rows of a page stand for.
+    /// Writes the items for some rows of a page.
     package typealias ItemWriter = (_ rows: [ViewRow], _ writer: inout JSONWriter) async throws -> Void
 
-    /// Runs a search, of which only one part is in memory at a time (`docs/internals/http.md`).
+    /// Runs a search with only one part of the page in memory at a time (`docs/internals/http.md`).
     ///
-    /// - Parameter partBytes: what the rows of one part may weigh.
+    /// - Parameter partBytes: the size limit for the rows of one part.
     package func answer(_ request: SearchRequest, partBytes: Int = PartedPage.partBytes, items: ItemWriter) async throws
         -> Response
     {
@@ -97,7 +97,7 @@ extension Call {
         try await self.queries { try await $0.search(request, consistency: $1) }
     }
 
-    /// An empty body for an answer that may be large.
+    /// An empty body for a response that may be large.
     package func spooledBody() -> SpooledBody {
         SpooledBody(spool: self.backend.spool, room: self.backend.rooms.forAnswers(to: self.client.peer))
     }
@@ -132,9 +132,9 @@ extension Call {
         return try response.answering(self, with: parts.ends)
     }
 
-    /// Answers with rows that are in memory anyway.
+    /// Responds with rows that are in memory anyway.
     ///
-    /// - Parameter more: writes further members of the answer.
+    /// - Parameter more: writes further members of the response.
     package func response(
         _ page: SearchPage,
         to request: SearchRequest,
@@ -153,7 +153,7 @@ extension Call {
         return try .json(writer).answering(self, with: page)
     }
 
-    /// Rows that one request looks through.
+    /// The maximum number of rows that one request scans.
     private static let rowLimit = 1_000_000
 
     /// Goes through all rows that pass a filter, page by page, in the order of their keys.
@@ -217,7 +217,7 @@ extension Call {
         return try Response.item(row, view).answering(self)
     }
 
-    /// Answers the row whose key stands in the path.
+    /// Responds with the row whose key is in the path.
     package func row(_ view: View, key name: String) async throws -> Response {
         let row = try await self.existingRow(view, try self.key(name))
         return try .item(row, view).answering(self)
@@ -225,7 +225,7 @@ extension Call {
 }
 
 extension JSONWriter {
-    /// How much a search has found, and where its page stands.
+    /// Writes a search's totals and cursors.
     package mutating func page(_ page: SearchPage, of request: SearchRequest) {
         self.key("page")
         self.beginObject()
@@ -284,7 +284,7 @@ package enum RowWriter {
         }
     }
 
-    /// The longest beginning of at most `length` UTF-16 code units; nil if that is all of the text.
+    /// The longest prefix of at most `length` UTF-16 code units; nil if that is all of the text.
     private static func truncated(_ text: String, to length: Int) -> String? {
         guard text.utf8.count > length, text.utf16.count > length else { return nil }
         var beginning = String.UnicodeScalarView()

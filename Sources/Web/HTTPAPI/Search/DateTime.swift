@@ -5,7 +5,7 @@ package enum DateTime {
     /// 0000-01-01T00:00:00.000Z and 9999-12-31T23:59:59.999Z.
     private static let bounds: ClosedRange<Int64> = -62_167_219_200_000...253_402_300_799_999
 
-    /// `YYYY-MM-DDThh:mm:ss.sssZ`; what lies outside of the four-digit years is cut to them.
+    /// `YYYY-MM-DDThh:mm:ss.sssZ`, clamped to four-digit years.
     package static func text(_ milliseconds: Int64) -> String {
         let milliseconds = max(Self.bounds.lowerBound, min(milliseconds, Self.bounds.upperBound))
         var days = milliseconds / Self.millisecondsOfDay
@@ -37,7 +37,7 @@ package enum DateTime {
         text.append(UInt8(ascii: sign))
     }
 
-    /// Nil unless the text is a date-time with an offset. Digits behind the millisecond are dropped.
+    /// Nil unless the text is a date-time with an offset. Digits after the millisecond are dropped.
     package static func milliseconds(_ text: String) -> Int64? {
         var reader = Reader(Array(text.utf8))
         guard let year = reader.number(4), reader.take("-"), let month = reader.number(2), reader.take("-"),
@@ -49,7 +49,7 @@ package enum DateTime {
             second < 61
         else { return nil }
         guard let fraction = reader.fraction(), let offset = reader.offset(), reader.isAtEnd else { return nil }
-        // A leap second is the last one of its minute, as most clocks have it.
+        // A leap second counts as second 59, as on most clocks.
         let seconds = (hour * 60 + minute) * 60 + min(second, 59) - offset
         let days = Self.daysSince1970(year, month, day)
         return days * Self.millisecondsOfDay + seconds * 1000 + fraction

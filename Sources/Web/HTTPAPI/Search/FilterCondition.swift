@@ -115,7 +115,7 @@ struct FilterCondition {
             return .text(text)
         case .serializedJSON:
             guard let text = value.stringValue else { throw self.mismatch("a string", value) }
-            // Values are kept in canonical form; what is no JSON equals none of them.
+            // Values are stored in canonical form, so invalid JSON matches none of them.
             let canonical = CanonicalJSON.checkedText(Array(text.utf8))
             return .text(canonical.map { String(decoding: $0, as: UTF8.self) } ?? text)
         case .string, .json:

@@ -1,6 +1,6 @@
 package import StateMachine
 
-// Searches over rows that are at hand, such as users and roles. They mean what they mean in the database.
+// Searches rows in memory, such as users and roles, with the same semantics as the database.
 
 extension SearchRequest {
     package func page(of rows: [ViewRow]) -> SearchPage {
@@ -25,7 +25,7 @@ extension SearchRequest {
 }
 
 extension SearchFilter {
-    /// False for what the row alone cannot answer.
+    /// False for filters that need other rows.
     func passes(_ row: ViewRow) -> Bool {
         switch self {
         case .all(let filters): return filters.allSatisfy { $0.passes(row) }
@@ -48,7 +48,7 @@ extension SearchFilter {
         }
     }
 
-    /// A pattern has `*` and `?`, and `\` takes their meaning away. The time it takes is bounded by the text's length.
+    /// `*` and `?` are wildcards, and `\` escapes them. The running time is bounded by the text's length.
     private static func matches(_ text: [Unicode.Scalar], _ pattern: String) -> Bool {
         // The places in the text at which the pattern so far can end.
         var ends = [0]
@@ -70,7 +70,7 @@ extension SearchFilter {
         return ends.last == text.count
     }
 
-    /// Whether it can be asked of thousands of rows without holding up the thread.
+    /// Whether it can be evaluated on thousands of rows without blocking the thread.
     package var isCheap: Bool { self.weight <= 200 }
 
     private var weight: Int {

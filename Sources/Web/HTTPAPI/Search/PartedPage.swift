@@ -1,10 +1,10 @@
 import StateMachine
 
-/// A large page that is read in parts, each a search of its own that goes on where the last one was cut short.
+/// A large page that is read in parts. Each part is a separate search that continues where the previous one stopped.
 package struct PartedPage {
-    /// What the rows of one part may weigh, unless it is only one.
+    /// The size limit for the rows of one part, unless it has only one row.
     package static let partBytes = 2 << 20
-    /// The text of a whole page.
+    /// The size limit for the text of a whole page.
     package static let pageBytes = 128 << 20
 
     package static let tooLarge = Problem.invalid(
@@ -19,9 +19,9 @@ package struct PartedPage {
 
     init(_ request: SearchRequest) { self.next = request }
 
-    /// Takes what `next` has found.
+    /// Adds the result of `next`.
     ///
-    /// - Returns: its rows, without those that an earlier part had: a row may have moved in between.
+    /// - Returns: its rows, except those that an earlier part had, since a row may have moved in between.
     mutating func take(_ part: SearchPage) -> [ViewRow] {
         guard var request = self.next.take() else { return [] }
         if self.keys.isEmpty {
@@ -31,7 +31,7 @@ package struct PartedPage {
         let rows = part.rows.filter { self.keys.insert($0.values[0]).inserted }
         let known = request.isBackward ? rows + self.ends.rows : self.ends.rows + rows
         self.ends.rows = Array(known.prefix(1) + known.suffix(1))
-        // A full part that had rows twice leaves room for others.
+        // A full part with duplicates leaves space for more rows.
         let hasMore = part.isCutShort || part.rows.count == request.limit
         request.limit -= rows.count
         if hasMore, request.limit > 0, let farthest = request.isBackward ? part.rows.first : part.rows.last {

@@ -1,6 +1,6 @@
 import StateMachine
 
-/// The text form of a place in a search result: standard base 64 (clients check its alphabet) of a version byte, a
+/// The text form of a position in a search result: standard base 64 (clients check its alphabet) of a version byte, a
 /// fingerprint of view and order, and the row's sort values with its key.
 enum SearchCursor {
     private static let version: UInt8 = 1

@@ -1,8 +1,7 @@
 package import StateMachine
 import Synchronization
 
-/// What the documentation says about searching one view: the properties a filter may have, those a result may be
-/// sorted by, and those an item has.
+/// The documented search schema of one view: its filter properties, sort fields and item properties.
 package struct SearchSchema: Sendable {
     /// What a filter's property means.
     package enum Rule: Sendable {
@@ -25,7 +24,7 @@ package struct SearchSchema: Sendable {
         case listMember(Int)
         /// The route evaluates it.
         case ofRoute
-        /// Documented, but nothing here can answer it.
+        /// Documented, but not supported.
         case unsupported
     }
 

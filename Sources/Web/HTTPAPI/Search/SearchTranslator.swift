@@ -118,7 +118,7 @@ extension SearchTranslator {
                         "Expected '$eq', '$in' or '$exists': true for '\(path + member.key)', but got another condition"
                     )
                 }
-                // Without a condition nothing is asked of the other rows, not even that there is one.
+                // An empty condition does not even require that a related row exists.
                 if found.isEmpty { continue }
                 if let position = related.firstIndex(where: { $0.view == view }) {
                     related[position].conditions += found
@@ -360,7 +360,7 @@ extension SearchTranslator {
         guard let text = value.stringValue else {
             throw .invalid("Expected a string for 'page.\(place)', but got \(value.kindName)")
         }
-        // Clients page from the begin with an empty cursor.
+        // Clients request the first page with an empty cursor.
         if text.isEmpty { return }
         let values = try SearchCursor.values(text, for: request, name: "page." + place)
         request.position = place == "after" ? .after(values) : .before(values)
@@ -381,7 +381,7 @@ extension SearchTranslator {
 }
 
 extension SearchFilter {
-    /// Whether it says what a row has, not what it lacks.
+    /// Whether the filter requires a value to be present, rather than absent.
     fileprivate var findsRows: Bool {
         switch self {
         case .compare(_, .equal, _), .compare(_, .in, _): true

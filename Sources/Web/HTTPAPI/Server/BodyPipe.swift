@@ -1,30 +1,30 @@
 package import NIOCore
 import Synchronization
 
-/// Carries a body from its connection to an operation that reads it while it arrives (`docs/internals/http.md`). The
-/// connection reads only as fast as the operation takes.
+/// Streams a request body from its connection to a route (`docs/internals/http.md`). The connection reads only as fast
+/// as the route consumes.
 final class BodyPipe: Sendable {
     private struct State {
         var pieces: [ByteBuffer] = []
         var byteCount = 0
-        /// Since the last look at the pace.
+        /// Bytes since the last call of `isStarved`.
         var recentBytes = 0
         var end: Result<Void, Problem>?
         var reader: CheckedContinuation<Void, Never>?
         var isWanted = false
     }
 
-    /// Bodies up to this size are collected like any other.
+    /// Bodies up to this size are buffered like any other.
     static let collectedBytes = 64 << 10
     private static let bufferBytes = 1 << 20
 
     private let state = Mutex(State())
     private let wantMore: @Sendable (_ isFirst: Bool) -> Void
 
-    /// - Parameter wantMore: called on the operation's thread when it first asks, and when there is room again.
+    /// - Parameter wantMore: called on the route's thread at its first read, and when the buffer has space again.
     init(wantMore: @escaping @Sendable (_ isFirst: Bool) -> Void) { self.wantMore = wantMore }
 
-    /// Before the operation asks, the client may be a stranger, and gets next to no memory.
+    /// Until the route reads, the client may be unauthenticated, so it gets almost no buffer.
     var isFull: Bool { self.state.withLock { $0.byteCount >= ($0.isWanted ? Self.bufferBytes : 1) } }
 
     func add(_ piece: ByteBuffer) {
@@ -41,12 +41,12 @@ final class BodyPipe: Sendable {
         self.change { $0.end = $0.end ?? problem.map { .failure($0) } ?? .success(()) }
     }
 
-    /// Whether the operation waits, and little has come since the last call.
+    /// Whether the route is waiting and little has arrived since the last call.
     func isStarved() -> Bool {
         self.state.withLock { exchange(&$0.recentBytes, with: 0) < Self.collectedBytes && $0.reader != nil }
     }
 
-    /// What has come, in its order; nothing at the end.
+    /// The chunks received so far, in order; empty at the end.
     func next() async throws(Problem) -> [ByteBuffer] {
         if self.state.withLock({ !exchange(&$0.isWanted, with: true) }) { self.wantMore(true) }
         await withCheckedContinuation { (reader: CheckedContinuation<Void, Never>) in self.change { $0.reader = reader }
@@ -68,10 +68,10 @@ final class BodyPipe: Sendable {
     }
 }
 
-/// The body of an answer that is read while it goes out.
+/// A response body that is read while it is sent.
 package struct Download: Sendable {
     package let byteCount: Int64
-    /// Writes all of it; each write returns when the client has taken the piece.
+    /// Writes the whole body. Each write returns when the client has accepted the chunk.
     package let send: Sender
 
     package typealias Sender = @Sendable (_ write: (ByteBuffer) async throws -> Void) async throws -> Void

@@ -1,8 +1,8 @@
 import Synchronization
 
-/// Bounds the memory that large bodies take together while they are on their way (`docs/internals/http.md`).
+/// A memory budget for large bodies in transit (`docs/internals/http.md`).
 package final class BodyRoom: Sendable {
-    /// One body's part of the room, which is free again when this is gone.
+    /// One body's reservation, released on deinit.
     package final class Share: Sendable {
         private let room: BodyRoom
         private let held = Atomic(0)
@@ -11,7 +11,7 @@ package final class BodyRoom: Sendable {
 
         deinit { self.room.used.subtract(self.held.load(ordering: .relaxed), ordering: .relaxed) }
 
-        /// - Returns: false if there is no room for a body of so many bytes. It counts all the same.
+        /// - Returns: false if the budget is exceeded. The bytes are counted either way.
         package func resize(to count: Int) -> Bool {
             let wanted = max(0, count - BodyRoom.freeBytes)
             let more = wanted - self.held.exchange(wanted, ordering: .relaxed)
@@ -19,7 +19,7 @@ package final class BodyRoom: Sendable {
         }
     }
 
-    /// So much each may have in any case, so that ordinary requests go on while the room is full.
+    /// Every body gets this much for free, so that ordinary requests succeed while the budget is exhausted.
     package static let freeBytes = 16 << 10
 
     private let byteLimit: Int
@@ -28,7 +28,7 @@ package final class BodyRoom: Sendable {
     init(byteLimit: Int) { self.byteLimit = byteLimit }
 }
 
-/// The rooms of a server. Strangers have one of their own, so that they cannot fill those of its users.
+/// A server's memory budgets. Unauthenticated clients have their own, so that they cannot exhaust those of its users.
 struct BodyRooms: Sendable {
     private let strangers: BodyRoom?
     private let requests: BodyRoom

@@ -3,11 +3,11 @@ import JSON
 package import Outcomes
 package import StateMachine
 
-/// One request on its way through an operation.
+/// A request and its context, as a route's handler receives them.
 package struct Call: Sendable {
     package var request: Request
     package let backend: Backend
-    /// The path's segment that stands for a parameter; empty if there is none.
+    /// The path parameter; empty if there is none.
     package let parameter: Substring
     let client: ClientPresence
     /// Nil on a server without login, and for a route that is open to everybody.
@@ -84,7 +84,7 @@ extension Call {
     /// Bytes of an `Idempotency-Key`.
     private static let idempotencyKeyLimit = 256
 
-    /// How a command without any wait of its own is sent.
+    /// The options for a command that does not wait.
     package func options() throws(Problem) -> RequestOptions {
         var options = RequestOptions(timeout: self.limits.commandTimeout)
         guard let key = self.request.header("Idempotency-Key") else { return options }
@@ -92,12 +92,12 @@ extension Call {
             let limit = Self.idempotencyKeyLimit
             throw .invalid("The 'Idempotency-Key' must have 1 to \(limit) bytes, not \(key.utf8.count)")
         }
-        // Each caller has keys of its own, and so never meets another's receipt.
+        // Idempotency keys are scoped to the caller, so no caller gets another's receipt.
         options.idempotencyKey = self.access.map { "\($0.subject.utf8.count):\($0.subject):\(key)" } ?? key
         return options
     }
 
-    /// Sends a command and returns its answer, which is no rejection.
+    /// Submits a command and returns its result. A rejection is thrown.
     package func submit(_ command: Command) async throws(Problem) -> Answer {
         let options = try self.options()
         let outcome = await self.backend.commands.submit(self.signed(command), options: options)
@@ -106,19 +106,19 @@ extension Call {
         return answer
     }
 
-    /// Sends another command of the same request. The client's key names the first one alone.
+    /// Submits another command of the same request. The idempotency key applies only to the first.
     package func submitFurther(_ command: Command) async throws(Problem) -> Answer {
         let options = RequestOptions(timeout: self.limits.commandTimeout)
         return try Self.answer(await self.backend.commands.submit(self.signed(command), options: options), command.name)
     }
 
-    /// Sends a command that only nodes may send, once the caller's right is checked. The answer may be a rejection.
+    /// Submits a command that only nodes may send. Check the caller's permission first. The result may be a rejection.
     package func submitAsNode(_ command: any CommandKind) async throws(Problem) -> Answer {
         let options = RequestOptions(timeout: self.limits.commandTimeout)
         return try Self.answer(await self.backend.commands.submit(Command(command), options: options))
     }
 
-    /// Says in the API's words why a node has not answered.
+    /// Runs a request to another node, and converts its failure to a problem.
     package static func asking<Value>(_ node: UInt64, _ ask: () async throws -> Value) async throws -> Value {
         do {
             return try await ask()
@@ -129,7 +129,7 @@ extension Call {
         }
     }
 
-    /// Sends a command that may wait long; the wait ends when the client goes away.
+    /// Sends a command that may wait long; the wait ends when the client disconnects.
     package func submitWaiting(
         _ command: Command,
         options: RequestOptions
@@ -150,7 +150,7 @@ extension Call {
         return answer
     }
 
-    /// Runs a long wait. Its task is cancelled when the client goes away or loses a permission.
+    /// Runs a long wait. Its task is cancelled when the client disconnects or loses a permission.
     package func waiting<Value: Sendable>(_ body: @escaping @Sendable () async -> Value) async throws(Problem) -> Value
     {
         let leave = try self.beginWait()
@@ -160,7 +160,8 @@ extension Call {
             return await caller.whileAdmitted(body)
         }
         guard let value else {
-            // Not 401 or 403, on which workers give up: their rights may only have changed, or the node may be unsure.
+            // Not 401 or 403, on which workers give up: their permissions may only have changed, or the node may be
+            // unsure.
             throw Self.deadlineExceeded(
                 "The wait was ended because the caller's permissions have changed or cannot be confirmed. "
                     + "Send the request again",
@@ -170,13 +171,13 @@ extension Call {
         return value
     }
 
-    /// Sends a command whose answer says nothing but that it is done.
+    /// Submits a command that has no result.
     package func perform(_ command: Command) async throws(Problem) -> Response {
         guard case .done = try await self.submit(command) else { throw Self.unexpectedAnswer(command.name) }
         return .done()
     }
 
-    /// Sends a command that makes something; the answer says what key it has.
+    /// Submits a command that creates an entity, and responds with its key.
     package func make(_ command: Command, keyName: String) async throws(Problem) -> Response {
         guard case .made(let key, let tenantID) = try await self.submit(command) else {
             throw Self.unexpectedAnswer(command.name)
@@ -203,7 +204,7 @@ extension Call {
         return answer
     }
 
-    /// The engine's answer, or why there is none.
+    /// The engine's result. Any other outcome is thrown as a problem.
     package static func answer(_ outcome: RequestOutcome) throws(Problem) -> Answer {
         switch outcome {
         case .answered(let answer): return answer
@@ -216,7 +217,7 @@ extension Call {
         }
     }
 
-    /// What was asked for may have happened; with an instance, it has, and only its end is not told.
+    /// The command may have been executed. If `instance` is set it was, and only the instance's result is unknown.
     package static func deadlineExceeded(_ reason: String, _ instance: Key?) -> Problem {
         guard let instance else { return Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: reason) }
         let detail = """

@@ -1,12 +1,12 @@
 import Synchronization
 
-/// Whether a connection's client is still there, so that a long wait can end when it has gone or when the server shuts
-/// down. A connection of HTTP/1.1 and a stream of HTTP/2 have one request at a time, so at most one waits.
+/// Tracks whether the client is still connected, so that a long wait can end on disconnect or shutdown. An HTTP/1.1
+/// connection or HTTP/2 stream has one request at a time, so there is at most one wait.
 final class ClientPresence: Sendable {
     private struct State {
         var hasLeft = false
         var isWaiting = false
-        /// Works on the connection's request.
+        /// Handles the current request.
         var task: Task<Void, Never>?
     }
 
@@ -19,7 +19,7 @@ final class ClientPresence: Sendable {
         self.seat = seat
     }
 
-    /// Says which task works on the connection's request; nil when it has ended.
+    /// Sets the task that handles the current request; nil when it has finished.
     func working(_ task: Task<Void, Never>?) {
         let mustEnd = self.state.withLock { state in
             state.task = task
@@ -28,7 +28,7 @@ final class ClientPresence: Sendable {
         if mustEnd { task?.cancel() }
     }
 
-    /// Says that nobody waits any more: the client has gone, has closed its half, or the server shuts down.
+    /// Cancels long waits, because the client has disconnected or half-closed, or the server is shutting down.
     func left() {
         let waiting = self.state.withLock { state in
             state.hasLeft = true
@@ -37,7 +37,7 @@ final class ClientPresence: Sendable {
         waiting?.cancel()
     }
 
-    /// Ends the connection's work at once, be it a wait or not.
+    /// Cancels the current task, even if it is not a long wait.
     func abandon() {
         let working = self.state.withLock { state in
             state.hasLeft = true
@@ -46,8 +46,8 @@ final class ClientPresence: Sendable {
         working?.cancel()
     }
 
-    /// Runs `operation` in the connection's task, which is cancelled when the client leaves; the operation has to come
-    /// to its end then.
+    /// Runs `operation` in the connection's task, which is cancelled when the client disconnects. The operation must
+    /// then return.
     func whilePresent<Value>(_ operation: () async -> Value) async -> Value {
         let mustEnd = self.state.withLock { state in
             state.isWaiting = true

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOHTTP1
 
-/// Writing responses, and ending the connection behind the last one.
+/// Writing responses, and closing the connection after the last one.
 extension ConnectionHandler {
     func answer(_ response: Response) {
         self.isTaskRunning = false
@@ -20,10 +20,10 @@ extension ConnectionHandler {
         if !isLast { self.takeWaiting(context) }
     }
 
-    /// Writes a response that has a feed, as the last one of this connection. A slow client is cut off.
+    /// Writes a streamed response as the last one of this connection. A slow client is disconnected.
     private func stream(_ response: Response, _ context: ChannelHandlerContext) {
         var head = response.head(date: self.date.text, connection: "close")
-        // In this version the end of the connection ends the body, so there are no chunks.
+        // HTTP/1.0 has no chunks: closing the connection ends the body.
         if self.isOldVersion || !self.wantsBody { head.version = .http1_0 }
         context.writeAndFlush(Self.wrapOutboundOut(.head(head)), promise: nil)
         guard self.wantsBody else { return self.writeLast(.end(nil), context) }
@@ -41,7 +41,7 @@ extension ConnectionHandler {
         if self.phase == .working, let context { self.writeLast(.end(nil), context) }
     }
 
-    /// Answers what is no request, as the last one of this connection.
+    /// Responds to a malformed request and closes the connection.
     func refuseMalformed(_ status: Int, _ context: ChannelHandlerContext) {
         self.incoming = nil
         self.wantsBody = true
@@ -79,7 +79,7 @@ extension ConnectionHandler {
         self.sendPiece(isLast: isLast)
     }
 
-    /// Writes the next piece of a large response, and so on whenever the client has taken one.
+    /// Writes the next chunk of a large response, and repeats whenever the client has accepted one.
     ///
     /// - Parameter isLast: whether the response is the last one of this connection.
     private func sendPiece(isLast: Bool) {
@@ -92,9 +92,9 @@ extension ConnectionHandler {
         let channel = context.channel
         let written = piece.flatMap { channel.writeAndFlush(OutboundOut.body(.byteBuffer($0))) }
         written.assumeIsolated().whenComplete { result in
-            // The head has said how long the body is, so the client sees that it was cut off.
+            // The client detects the truncation from `Content-Length`.
             guard case .success = result else { return channel.close(promise: nil) }
-            // Other connections get their turn between two pieces.
+            // Yield to other connections between chunks.
             channel.eventLoop.assumeIsolated().execute { self.sendPiece(isLast: isLast) }
         }
     }
@@ -108,15 +108,15 @@ extension ConnectionHandler {
         self.writeLast(.end(nil), context)
     }
 
-    /// Closes the connection once the client has taken all responses.
+    /// Closes the connection once the client has received all responses.
     func closeWhenWritten(_ context: ChannelHandlerContext) {
         self.incoming = nil
-        // Nothing has been answered, and TLS may hold every write back for a handshake that never comes.
+        // No response was sent, and TLS may hold writes back for a handshake that never comes.
         guard self.number > 0 else {
             self.phase = .closing
             return context.close(promise: nil)
         }
-        // Nothing but a mark behind what is on its way.
+        // An empty write, which completes after the pending ones.
         self.writeLast(.body(.byteBuffer(ByteBuffer())), context)
     }
 
@@ -130,11 +130,11 @@ extension ConnectionHandler {
         context.writeAndFlush(Self.wrapOutboundOut(part), promise: written)
     }
 
-    /// Closes the connection. Whoever still sends would lose the response by that, so this half closes first then.
+    /// Closes the connection. A client that is still sending would lose the response, so half-close first in that case.
     private func wroteLast() {
         guard self.phase == .closing, let context else { return }
         self.isLastWritten = true
-        // A stream ends with its answer. To close it would reset it, and the client might drop the answer.
+        // A stream ends with its response. Closing would reset it, and the client might drop the response.
         guard !self.isStream else { return }
         guard self.mustLinger, !self.isInputEnded else {
             context.close(promise: nil)

@@ -2,7 +2,7 @@ import NIOCore
 import NIOHTTP1
 
 extension IncomingRequest {
-    /// Whether its operation begins before its body has come.
+    /// Whether the route starts before the body has arrived.
     var isStreamed: Bool {
         guard self.target.mayStream else { return false }
         return self.head.headers.first(name: "Content-Length").flatMap { Int($0) }.map { $0 > BodyPipe.collectedBytes }
@@ -10,9 +10,9 @@ extension IncomingRequest {
     }
 }
 
-/// Bodies that are too large to be held: those of objects.
+/// Streaming of bodies that are too large to buffer, such as objects.
 extension ConnectionHandler {
-    /// The request for an operation. If it is streamed, its parts go to that from now on.
+    /// Builds the request for a route. If it is streamed, further body parts go to its pipe.
     func piped(_ incoming: IncomingRequest, refusal: Problem?, _ context: ChannelHandlerContext) -> Request {
         var request = incoming.request(refusal: refusal)
         guard incoming.isStreamed else { return request }
@@ -23,7 +23,7 @@ extension ConnectionHandler {
         }
         request.pipe = self.pipe
         self.watchPace()
-        // What has waited behind an earlier request.
+        // Parts that were queued behind an earlier request.
         while self.pipe != nil, let next = self.waiting.popFirst() {
             if case .part(let part) = next { self.feedPipe(part) } else { self.closePipe(.cutOff) }
         }
@@ -45,7 +45,7 @@ extension ConnectionHandler {
         pipe.finish(problem)
     }
 
-    /// A body of any size may take any time, as long as it keeps coming.
+    /// A streamed body has no time limit, as long as data keeps arriving.
     private func watchPace() {
         guard self.pipe != nil, let context else { return }
         let limit = self.limits.bodyTimeout
@@ -65,7 +65,7 @@ extension ConnectionHandler {
         if exchange(&self.isReadHeld, with: false) { self.read(context: context) }
     }
 
-    /// Writes the body behind a head that is written. That has said how long it is, so a client sees if it is cut off.
+    /// Writes the body after the head. The client detects truncation from `Content-Length`.
     func send(_ download: Download, isLast: Bool, _ context: ChannelHandlerContext) {
         self.phase = .sending
         let (channel, connection) = (context.channel, NIOLoopBound(self, eventLoop: context.eventLoop))

@@ -1,9 +1,9 @@
 import NIOCore
 import NIOHTTP1
 
-/// Works on one connection's requests, one after the other: collects a request, has one task work on it, and writes the
-/// response. What is pipelined behind it waits, and nothing more is read while something waits. A stream of HTTP/2 is
-/// served like a connection with one request.
+/// Handles one connection's requests in order: reads a request, runs one task for it, and writes the response.
+/// Pipelined requests are queued, and reading pauses while the queue is not empty. An HTTP/2 stream is served like a
+/// connection with one request.
 final class ConnectionHandler: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = HTTPServerResponsePart
@@ -14,20 +14,20 @@ final class ConnectionHandler: ChannelDuplexHandler {
         case idle
         case receiving
         case working
-        /// A large response goes out piece by piece.
+        /// A large response is being sent in chunks.
         case sending
-        /// The last response is on its way.
+        /// The last response is being sent.
         case closing
         case closed
     }
 
-    /// What came while a request was worked on.
+    /// Input that arrived while a request was in progress.
     enum Waiting {
         case part(HTTPServerRequestPart)
         case malformed(status: Int)
     }
 
-    /// Parts that may wait: what a few reads can bring, with the smallest requests there are.
+    /// The limit on queued parts: as many as a few reads of minimal requests can yield.
     private static let waitingLimit = 16_384
 
     let responder: APIResponder
@@ -43,28 +43,28 @@ final class ConnectionHandler: ChannelDuplexHandler {
         didSet { if (oldValue == .working) != (phase == .working) { client.seat.set(isWorking: phase == .working) } }
     }
     var incoming: IncomingRequest?
-    /// Takes the rest of the present request, if its operation has begun without it.
+    /// Receives the rest of the current request's body, if it is streamed.
     var pipe: BodyPipe?
     var outgoing: OutgoingBody?
     var waiting = CircularBuffer<Waiting>(initialCapacity: 0)
     /// Counts requests.
     var number: UInt64 = 0
-    /// The current request is answered on a connection that stays open, over this version, and with a body.
+    /// How to respond to the current request.
     var keepsAlive = true
     var isOldVersion = false
     var wantsBody = true
-    /// The end of the current request has not come yet.
+    /// The end of the current request has not arrived yet.
     var isRequestOpen = false
     var isTaskRunning = false
     private var isTakingWaiting = false
     var isReadHeld = false
-    /// The client has closed its half.
+    /// The client has half-closed the connection.
     var isInputEnded = false
     var isQuiescing = false
     /// The client may still be sending when the last response goes out.
     var mustLinger = false
     var isLastWritten = false
-    /// Runs out when a body takes too long, and after the last response.
+    /// The timeout for receiving a body, and for lingering after the last response.
     var patience: Scheduled<Void>?
 
     init(
@@ -125,7 +125,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     func read(context: ChannelHandlerContext) {
-        // The end of the connection is noticed without reading, too.
+        // A closed connection is detected without reading, too.
         let hasRoom = self.waiting.isEmpty && self.pipe?.isFull != true
         if hasRoom, context.channel.isWritable { context.read() } else { self.isReadHeld = true }
     }
@@ -225,7 +225,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.waiting.append(part)
     }
 
-    /// Goes on with what waits, as far as the client reads its responses.
+    /// Processes queued parts, as long as the client reads its responses.
     func takeWaiting(_ context: ChannelHandlerContext) {
         guard !self.isTakingWaiting else { return }
         self.isTakingWaiting = true
@@ -250,7 +250,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         }
     }
 
-    /// Looks after a body that has not come together with its head.
+    /// Handles a body that did not arrive together with its head.
     private func lookAfterBody(_ context: ChannelHandlerContext) {
         guard self.phase == .receiving else { return }
         self.spoolBody(on: context.eventLoop)
@@ -270,7 +270,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         }
     }
 
-    /// What has come of a large body waits for the rest in the spool, or in memory if the spool does not take it.
+    /// Moves the received part of a large body to the spool. It stays in memory if the spool is unavailable.
     private func spoolBody(on loop: any EventLoop) {
         guard let spool = self.responder.backend.spool, let stored = self.incoming?.body.move(to: spool, on: loop)
         else { return }
@@ -281,7 +281,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         }
     }
 
-    /// Has a task work on the request.
+    /// Starts a task for the request.
     ///
     /// - Parameter problem: why the rest of the request is not read; nil if it is complete.
     private func work(refusing problem: Problem?, _ context: ChannelHandlerContext) {
@@ -289,7 +289,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.patience?.cancel()
         self.patience = nil
         self.phase = .working
-        // The decoder reads nothing behind a request that asks for another protocol; it is answered in this one.
+        // The decoder reads nothing after an upgrade request. The upgrade itself is ignored.
         let asksForUpgrade = incoming.head.headers.contains(name: "Upgrade")
         self.keepsAlive = incoming.head.isKeepAlive && problem == nil && !asksForUpgrade && !self.isStream
         self.isOldVersion = incoming.head.version != .http1_1 && !self.isStream
@@ -300,7 +300,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         let (number, request) = (self.number, self.piped(incoming, refusal: problem, context))
         let (responder, client, loop) = (self.responder, self.client, context.eventLoop)
         let connection = NIOLoopBound(self, eventLoop: loop)
-        // It begins at once and goes on here: the loop is its executor.
+        // The task starts immediately, and the event loop is its executor.
         let task = Task.immediate(executorPreference: self.executor) {
             let response = await responder.respond(to: request, from: client)
             if loop.inEventLoop {

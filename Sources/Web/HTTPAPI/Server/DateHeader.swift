@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// The value of the header field `Date` (RFC 9110, section 5.6.7), written once a second.
+/// The value of the header field `Date` (RFC 9110, section 5.6.7), formatted once a second.
 final class DateHeader: Sendable {
     private struct State {
         var second: Int64 = -1
@@ -10,7 +10,6 @@ final class DateHeader: Sendable {
 
     private let state = Mutex(State())
 
-    /// The time of the system's clock.
     var text: String {
         let now = Int64(time(nil))
         return self.state.withLock { state in

@@ -3,18 +3,17 @@ import NIOHTTP1
 import NIOHTTP2
 import NIOSSL
 
-/// Sets up each connection that the server accepts, and waits for its end.
+/// Sets up each accepted connection, and waits until it closes.
 final class HTTPConnections: Sendable {
-    /// One connection.
     struct Value: Sendable {
         let channel: any Channel
-        /// Nil for one that was turned away.
+        /// Nil for a rejected connection.
         fileprivate let client: ClientPresence?
-        /// Succeeds when the connection is closed and nothing works for it any more.
+        /// Succeeds when the connection is closed and its tasks have finished.
         fileprivate let ended: EventLoopFuture<Void>
     }
 
-    /// Closes a connection or a stream for which there is no seat.
+    /// Closes a connection or stream that exceeds the connection limit.
     private final class TurnAway: ChannelInboundHandler {
         typealias InboundIn = NIOAny
 
@@ -25,7 +24,7 @@ final class HTTPConnections: Sendable {
     private let limits: HTTPAPIConfiguration.Limits
     private let date = DateHeader()
     private let seats: Seats
-    /// Served in place of REST. Without TLS its clients begin with HTTP/2 at once.
+    /// Served in place of REST. Without TLS its clients use HTTP/2 with prior knowledge.
     private let other: (any StreamProtocol)?
 
     init(responder: APIResponder, limits: HTTPAPIConfiguration.Limits) {
@@ -72,9 +71,9 @@ final class HTTPConnections: Sendable {
         }
     }
 
-    /// Finds a seat for a connection or a stream, which it keeps until the promise succeeds.
+    /// Admits a connection or stream, which keeps its seat until the promise succeeds.
     ///
-    /// - Returns: nil if it is turned away.
+    /// - Returns: nil if it is rejected.
     private func seat(_ channel: any Channel, of peer: Peer, within parent: Seats.Seat? = nil) throws
         -> (ClientPresence, EventLoopPromise<Void>)?
     {
@@ -104,7 +103,7 @@ final class HTTPConnections: Sendable {
         decoderLimits.maxHeaderFieldSize = self.limits.headerBytes
         decoderLimits.maxHeaderListSize = self.limits.headerBytes
         decoderLimits.maxHeaderFieldCount = self.limits.headerCount
-        // Pipelining and errors are the handler's, and all header fields of responses are our own.
+        // `ConnectionHandler` handles pipelining and errors, and all response headers are our own.
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(
             withPipeliningAssistance: false,
             withErrorHandling: false,
@@ -123,7 +122,7 @@ final class HTTPConnections: Sendable {
         ]
         var stream = NIOHTTP2Handler.StreamConfiguration()
         stream.streamResetFrameRateLimit.maximumCount = 2 * self.limits.streamCount
-        // As for a socket: a feed whose client lags by more is cut off.
+        // As for a socket: a feed whose client lags by more is disconnected.
         (stream.outboundBufferSizeLowWatermark, stream.outboundBufferSizeHighWatermark) = (32 << 10, 64 << 10)
         let accepted = self.other?.accept(channel)
         let initializer = accepted?.initializer
@@ -161,7 +160,7 @@ final class HTTPConnections: Sendable {
 }
 
 extension Channel {
-    /// Closes without the goodbye of TLS, which would keep the socket for as long as the client does not answer it.
+    /// Closes without a TLS close_notify, which would keep the socket open until the client acknowledges it.
     package func cutOff() {
         self.eventLoop.execute {
             let tls = try? self.pipeline.syncOperations.context(handlerType: NIOSSLServerHandler.self)

@@ -11,7 +11,7 @@ struct HTTPListener: APIServer {
     let onListening: @Sendable (Int) async -> Void
 
     private static let backlog: Int32 = 256
-    /// Connections that were turned away take a moment to close.
+    /// Rejected connections take a moment to close.
     private static let spareConnections = 64
 
     var backend: Backend { self.connections.responder.backend }

@@ -9,7 +9,7 @@ final class HTTPMetrics: Sendable {
         60_000_000,
     ]
 
-    /// Not supported, refused, and waited for in vain are no faults of the server, so they are counted apart from 5xx.
+    /// 501 to 504 (unsupported, refused or timed out) are not server faults, so they are counted separately from 5xx.
     private static let statusLabels = ["", "1xx", "2xx", "3xx", "4xx", "5xx", "501", "502", "503", "504"]
 
     private struct Series: Sendable {
@@ -23,7 +23,7 @@ final class HTTPMetrics: Sendable {
     private let labels: [String]
     private let series: Mutex<[Series]>
 
-    /// - Parameter routes: the routes in the order in which they are counted; one more takes whatever matches none.
+    /// - Parameter routes: in the order of their counters. An extra counter takes requests that match no route.
     init(routes: [Route]) {
         self.labels =
             routes.map { "method=\"\($0.method.rawValue)\",route=\"\($0.pattern)\"" } + ["method=\"other\",route=\"\""]
@@ -44,7 +44,7 @@ final class HTTPMetrics: Sendable {
         }
     }
 
-    /// The counters in the Prometheus text format; routes that were never asked for are left out.
+    /// The counters in the Prometheus text format; routes that were never requested are left out.
     func text() -> String {
         let series = self.series.withLock { $0 }
         var requests = "# HELP thalweg_http_requests_total Answered requests.\n"

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOTLS
 
-/// Looks after a connection until TLS has said which version of HTTP it speaks, and then leaves.
+/// Handles a connection until TLS has negotiated the HTTP version, and then removes itself.
 final class HandshakeHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
@@ -10,7 +10,7 @@ final class HandshakeHandler: ChannelInboundHandler, RemovableChannelHandler {
     /// Nil once it was called.
     private var serve: ((_ isHTTP2: Bool) throws -> Void)?
 
-    /// - Parameter serve: adds the handlers that go on, and that look after `ended` from then on.
+    /// - Parameter serve: adds the HTTP handlers, which become responsible for `ended`.
     init(limit: Duration, ended: EventLoopPromise<Void>, serve: @escaping (_ isHTTP2: Bool) throws -> Void) {
         self.idleness = IdleWatch(limit: limit)
         self.ended = ended

@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Says when a client has kept the server waiting for too long. It belongs to one event loop.
+/// An idle timeout for a client. Confined to one event loop.
 final class IdleWatch {
     private let limit: TimeAmount
     private var lastActivity = NIODeadline.now()
@@ -8,7 +8,7 @@ final class IdleWatch {
 
     init(limit: Duration) { self.limit = TimeAmount(limit) }
 
-    /// - Parameter isBusy: whether it is the client that waits for the server.
+    /// - Parameter isBusy: whether the client is waiting for the server.
     func start(on loop: any EventLoop, isBusy: @escaping () -> Bool, expire: @escaping () -> Void) {
         self.timer = loop.assumeIsolated().scheduleTask(deadline: self.lastActivity + self.limit) {
             if isBusy() { self.touch() }

@@ -1,18 +1,18 @@
 import NIOCore
 
-/// The body of a request, as far as it has come: its beginning may be in the spool, and the rest is in memory.
+/// The part of a request body received so far. Its start may be in the spool, and the rest is in memory.
 struct IncomingBody: Sendable {
     private var blocks: [Spool.Block] = []
     /// What follows the blocks; all of the body after `load`.
     private(set) var bytes: [UInt8] = []
-    /// Keeps the room of `bytes`.
+    /// The memory reservation for `bytes`.
     private var share: BodyRoom.Share?
     /// The spool is storing some of it, or has failed to.
     private var isMoving = false
 
     var isWhole: Bool { self.blocks.isEmpty }
 
-    /// - Returns: false if there is no room for it.
+    /// - Returns: false if the memory budget is exhausted.
     mutating func append(_ part: ByteBuffer, room: BodyRoom) -> Bool {
         let count = self.bytes.count + part.readableBytes
         if self.share == nil, count > BodyRoom.freeBytes { self.share = BodyRoom.Share(of: room) }
@@ -21,7 +21,7 @@ struct IncomingBody: Sendable {
         return true
     }
 
-    /// Has the spool store the whole blocks that are in memory. They stay here until `moved` is called.
+    /// Writes the complete blocks in memory to the spool. They stay here until `moved` is called.
     ///
     /// - Returns: nil if there is nothing to do.
     mutating func move(to spool: Spool, on loop: any EventLoop) -> EventLoopFuture<[Spool.Block]>? {
@@ -38,9 +38,9 @@ struct IncomingBody: Sendable {
         self.isMoving = false
     }
 
-    /// Brings all of it into `bytes`.
+    /// Loads the whole body into `bytes`.
     ///
-    /// - Throws: `Problem` (503) if there is no room in memory, or the spool cannot be read.
+    /// - Throws: `Problem` (503) if the memory budget is exhausted, or the spool cannot be read.
     mutating func load() async throws(Problem) {
         let count = self.blocks.count * Spool.blockBytes + self.bytes.count
         guard self.share?.resize(to: count) ?? true else { throw .noRoomForBody }
@@ -56,6 +56,6 @@ struct IncomingBody: Sendable {
 }
 
 extension IncomingBody {
-    /// A body whose room is counted elsewhere.
+    /// A body whose memory is accounted for elsewhere.
     init(_ bytes: [UInt8]) { self.bytes = bytes }
 }

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOHTTP1
 
-/// A request on its way in.
+/// A request that is being received.
 struct IncomingRequest {
     let head: HTTPRequestHead
     let target: Target
@@ -15,10 +15,10 @@ struct IncomingRequest {
         self.target = target
     }
 
-    /// Whether the client has said that its body will be larger than it may be.
+    /// Whether `Content-Length` exceeds the limit.
     var announcesTooMuch: Bool { (self.announcedLength ?? 0) > self.target.bodyLimit }
 
-    /// Whether the client waits for a word before it sends its body (RFC 9110, section 10.1.1).
+    /// Whether the client waits for 100 Continue before it sends its body (RFC 9110, section 10.1.1).
     var waitsForContinue: Bool {
         guard self.count == 0, self.head.version == .http1_1 else { return false }
         return self.head.headers.first(name: "Expect")?.lowercased() == "100-continue"
@@ -50,7 +50,7 @@ struct IncomingRequest {
 }
 
 extension HTTPRequestHead {
-    /// The status that refuses a head which a proxy might have understood in another way; nil if it is plain.
+    /// The error status for an ambiguous head, which a proxy might have parsed differently; nil if it is valid.
     var refusal: Int? {
         let hosts = self.headers["Host"].count
         // RFC 9112, sections 3.2 and 6.1.
@@ -61,7 +61,7 @@ extension HTTPRequestHead {
         return codings.count == 1 && codings[0].lowercased() == "chunked" ? nil : 501
     }
 
-    /// The same with a path as its target. A target that is a whole URL says the host (RFC 9112, section 3.2.2).
+    /// Converts an absolute-form target to a path and a `Host` header (RFC 9112, section 3.2.2).
     var inOriginForm: HTTPRequestHead {
         guard self.uri.utf8.first != UInt8(ascii: "/"),
             let scheme = ["http://", "https://"].first(where: { self.uri.prefix($0.count).lowercased() == $0 })

@@ -1,7 +1,6 @@
 import NIOCore
 
-/// Runs the parts of a task on the event loop of its connection, so that its response is written without another change
-/// of thread.
+/// Runs a task on its connection's event loop, so that the response is written without a thread switch.
 final class LoopExecutor: TaskExecutor {
     private let loop: any EventLoop
 

@@ -1,13 +1,13 @@
 import NIOCore
 
-/// A large answer on its way out, piece by piece. What its client does not take at once waits in the spool. It belongs
-/// to one event loop.
+/// A large response that is sent in chunks. If the client is slow, the rest moves to the spool. Confined to one event
+/// loop.
 final class OutgoingBody {
-    /// A client that keeps up has its answer by then.
+    /// A client that keeps up has received its response by then.
     private static let patience = TimeAmount.milliseconds(100)
 
     private let loop: any EventLoop
-    /// What is left is here, or in `blocks`.
+    /// The unsent data is here or in `blocks`.
     private var bytes: ByteBuffer
     private var share: BodyRoom.Share?
     private var blocks = CircularBuffer<SpooledBody.Piece>(initialCapacity: 0)
@@ -29,16 +29,16 @@ final class OutgoingBody {
 
     deinit { self.timer?.cancel() }
 
-    /// - Returns: nil behind the last piece.
+    /// - Returns: nil after the last piece.
     func nextPiece() -> EventLoopFuture<ByteBuffer>? {
         if let block = self.blocks.popFirst() { return block.read(on: self.loop) }
         let count = min(Spool.blockBytes, self.bytes.readableBytes)
         guard count > 0, let piece = self.bytes.readSlice(length: count) else { return nil }
-        // A slice would keep all of the answer in memory while the client takes this piece.
+        // A slice would keep the whole response in memory while this chunk is sent.
         return self.loop.makeSucceededFuture(ByteBuffer(bytes: piece.readableBytesView))
     }
 
-    /// Pieces go on from memory meanwhile, and for good if the spool does not take them.
+    /// Chunks are sent from memory in the meantime, and until the end if the spool is unavailable.
     private func move(to spool: Spool) {
         let start = self.bytes.readerIndex
         spool.store(self.bytes, countedBy: self.share, on: self.loop).assumeIsolated().whenSuccess { [weak self] in

@@ -1,8 +1,8 @@
 import NIOCore
 
-/// Hands large answers to TLS piece by piece, as the client takes them. TLS would encrypt a whole answer at once, and
-/// keep a buffer of that size for as long as the connection lives. Small writes go together, since each would be a
-/// record of its own, to be encrypted and decrypted by itself.
+/// Passes large responses to TLS in chunks, at the client's pace. TLS would encrypt a whole response at once, and keep
+/// a buffer of that size for the life of the connection. Small writes are coalesced, since each would become a separate
+/// TLS record.
 final class PacedWrites: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
@@ -12,7 +12,7 @@ final class PacedWrites: ChannelDuplexHandler {
 
     /// Once it is flushed, it holds something only while the channel is not writable.
     private var waiting = CircularBuffer<(bytes: ByteBuffer, promise: EventLoopPromise<Void>?)>(initialCapacity: 0)
-    /// What was written since the last flush, and comes before all that waits.
+    /// Coalesced writes since the last flush. They precede `waiting`.
     private var gathered: (bytes: ByteBuffer, promise: EventLoopPromise<Void>?)?
     private var isPassingOn = false
 

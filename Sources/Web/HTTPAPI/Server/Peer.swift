@@ -7,7 +7,7 @@ package final class Peer: Sendable {
     package let proof = ConnectionProof()
     /// The IP address.
     package let address: String
-    /// What limits are counted by: the address, or for IPv6 its first half, which one customer has all of.
+    /// The key for limits: the address, or for IPv6 its /64 prefix, which belongs to one customer.
     package let network: String
     private let wasAdmitted = Atomic(false)
 

@@ -1,13 +1,13 @@
 package import NIOHTTP1
 
-/// Where a request goes to; known as soon as its head has come.
+/// A request's path, query and route, known as soon as its head has arrived.
 package struct Target: Sendable {
     /// Without the query.
     package let path: Substring
-    /// Everything behind the question mark.
+    /// The text after the question mark.
     package let query: Substring
     let match: RouteTable.Match
-    /// Bytes the body may have.
+    /// In bytes.
     let bodyLimit: Int
     /// Whether the body is kept; otherwise it is counted and dropped.
     let keepsBody: Bool
@@ -15,7 +15,7 @@ package struct Target: Sendable {
     var mayStream = false
 }
 
-/// A request that has come completely, or as far as it was read.
+/// A request that has been received completely, or up to the point where it was refused.
 package struct Request: Sendable {
     package let method: HTTPMethod
     package let target: Target
@@ -23,12 +23,12 @@ package struct Request: Sendable {
     var content: IncomingBody
     /// Why the rest of the body was not read; nil if it is complete.
     let refusal: Problem?
-    /// In the place of `content`, for a body that is still coming.
+    /// Replaces `content` for a streamed body.
     var pipe: BodyPipe?
 
     package var isStreamed: Bool { self.pipe != nil }
 
-    /// All of it, once an operation has the request.
+    /// The whole body, once a route has the request.
     package var body: [UInt8] { self.content.bytes }
 
     /// A header field's value; several fields of one name are one list (RFC 9110, section 5.3). Nil if there is none.
@@ -37,8 +37,8 @@ package struct Request: Sendable {
         return values.count > 1 ? values.joined(separator: ", ") : values.first
     }
 
-    /// Anybody can point a name of their own at this server's address, and a browser then lets their page use the
-    /// server (DNS rebinding). That cannot be done with an IP address.
+    /// Prevents DNS rebinding, in which an attacker points their own name at this server so that their page can use it.
+    /// That is not possible with an IP address.
     /// - Throws: `Problem` (403).
     func checkHost(_ names: Set<String>) throws {
         guard let host = self.headers.first(name: "Host"), host.utf8.first != UInt8(ascii: "[") else { return }
@@ -53,8 +53,8 @@ package struct Request: Sendable {
         }
     }
 
-    /// A browser sends along where the page comes from that wants something changed (RFC 6454). Pages of others may
-    /// not: else any page could give commands to a server that only its reader can reach.
+    /// Rejects cross-origin changes by their `Origin` header (RFC 6454). Otherwise any page could send commands to a
+    /// server that only its visitor can reach.
     /// - Throws: `Problem` (403).
     func checkOrigin() throws {
         guard self.method != .GET, self.method != .HEAD, let origin = self.header("origin") else { return }

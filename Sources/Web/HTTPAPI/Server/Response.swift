@@ -1,21 +1,21 @@
 package import NIOCore
 import NIOHTTP1
 
-/// What a client is answered. Date, server, length and the connection's fields are added when it is written.
+/// An HTTP response. The date, server, length and connection headers are added when it is written.
 package struct Response: Sendable {
     package var status: Int
     /// Nil if there is no body.
     package var contentType: String?
-    /// Further header fields. Names and values are our own: nothing a client sent may stand here.
+    /// Further header fields. Names and values are our own: nothing a client sent may appear here.
     package var fields: [(name: String, value: String)] = []
     package var body: ByteBuffer?
-    /// In place of a body: one that is too large to be in memory.
+    /// Replaces `body` if that is too large for memory.
     var spooled: SpooledBody?
-    /// In place of a body: writes one piece by piece, until it returns or its task is cancelled.
+    /// Replaces `body` with a stream, which lasts until the closure returns or its task is cancelled.
     var feed: (@Sendable (_ write: FeedWriter) async -> Void)?
-    /// In place of a body, too.
+    /// Replaces `body` with a stream of known length.
     package var download: Download?
-    /// Keeps the room of a large body until it is written.
+    /// Holds the memory reservation of a large body until it is written.
     var share: BodyRoom.Share?
 
     package init(
@@ -35,7 +35,7 @@ package struct Response: Sendable {
     /// The head as it goes to the client.
     ///
     /// - Parameter date: the value of the field `Date`.
-    /// - Parameter connection: the value of the field `Connection`; nil leaves it to what the version means.
+    /// - Parameter connection: the value of the field `Connection`; nil uses the HTTP version's default.
     func head(date: String, connection: String?) -> HTTPResponseHead {
         var headers = HTTPHeaders()
         headers.reserveCapacity(7 + self.fields.count)
@@ -46,7 +46,7 @@ package struct Response: Sendable {
                 headers.add(name: "X-Content-Type-Options", value: "nosniff")
             }
             if !self.hasField("Cache-Control") { headers.add(name: "Cache-Control", value: "no-store") }
-            // A deployed file may have a script in it, which a browser would run with the session of who opens it.
+            // A deployed file may contain a script, which a browser would run with the viewer's session.
             if !contentType.hasSuffix("json"), !self.hasField("Content-Security-Policy") {
                 headers.add(name: "Content-Security-Policy", value: "default-src 'none'; sandbox")
             }

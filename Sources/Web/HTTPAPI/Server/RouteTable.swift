@@ -3,19 +3,19 @@ import NIOHTTP1
 /// Finds the route of a request: a tree over the segments of paths, where a written-out segment wins over a parameter.
 struct RouteTable: Sendable {
     enum Match {
-        /// The route's position, and the last segment that stood for a parameter.
+        /// The route's position, and the last segment that matched a parameter.
         case found(route: Int, parameter: Substring)
         case wrongMethod(allowed: [String])
         case unknownPath
     }
 
     private struct Node: Sendable {
-        /// What leads here from the parent.
+        /// The path segment that leads here from the parent.
         var segment: [UInt8] = []
-        /// With the lengths of their segments, which tell most of them apart sooner than a hash is computed.
+        /// Includes the lengths of their segments, which distinguish most of them faster than a hash.
         var children: [(length: Int, node: Int)] = []
         var parameterChild: Int?
-        /// Takes this path and all below it.
+        /// Matches this path and all below it.
         var restChild: Int?
         var routes: [(method: HTTPMethod, route: Int)] = []
     }

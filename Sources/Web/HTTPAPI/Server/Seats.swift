@@ -1,18 +1,18 @@
 import NIOCore
 import Synchronization
 
-/// Bounds the connections of a server and of each address. When there is no room, the one that has kept the server
-/// waiting longest makes way. Long waits may not take all seats, so there is always such a one, and nobody can lock out
-/// new clients or health checks (`docs/internals/http.md`).
+/// Limits the connections of a server and of each address. At the limit, the connection that has been idle longest is
+/// evicted. Long waits may not take all seats, so there is always one to evict, and nobody can lock out new clients or
+/// health checks (`docs/internals/http.md`).
 final class Seats: Sendable {
-    /// The place of a connection, or of a stream of an HTTP/2 connection.
+    /// Counts one connection or HTTP/2 stream against the limits.
     final class Seat: Sendable {
         fileprivate let seats: Seats
         fileprivate let network: String
         /// The seat of a stream's connection.
         fileprivate let parent: Seat?
         fileprivate let cutOff: @Sendable () -> Void
-        /// Requests that the server works on. Without any it waits for the client: to send, or to read.
+        /// Requests in progress. With none, the server is waiting for the client to send or read.
         fileprivate let work = Atomic(0)
         fileprivate let restsSince = Atomic(NIODeadline.now().uptimeNanoseconds)
 
@@ -23,14 +23,14 @@ final class Seats: Sendable {
             self.cutOff = cutOff
         }
 
-        /// Says that work on a request has begun or ended.
+        /// Records that a request has started or finished.
         func set(isWorking: Bool) {
             if !isWorking { self.restsSince.store(NIODeadline.now().uptimeNanoseconds, ordering: .relaxed) }
             self.work.add(isWorking ? 1 : -1, ordering: .relaxed)
             self.parent?.set(isWorking: isWorking)
         }
 
-        /// Asks for leave to keep this seat for long; nil if too many wait already.
+        /// Acquires a permit for a long wait; nil if there are too many already.
         func beginWait() -> Wait? {
             // A stream that waits keeps its connection's seat too.
             let weight = self.parent == nil ? 1 : 2
@@ -40,7 +40,7 @@ final class Seats: Sendable {
         func giveUp() { self.seats.state.withLock { $0.remove(self) } }
     }
 
-    /// Leave to wait long, which is given back when this is gone.
+    /// A permit for a long wait, released on deinit.
     final class Wait: Sendable {
         private let seat: Seat
         private let weight: Int
@@ -75,13 +75,13 @@ final class Seats: Sendable {
         self.perAddress = perAddress
     }
 
-    /// A seat that counts against no limit of the server's.
+    /// A seat that does not count against the server's limits.
     static func separateSeat(for network: String) -> Seat { Seat(Seats(total: 64, perAddress: 64), network, nil) {} }
 
     /// - Parameters:
     ///   - parent: for a stream, the seat of its connection.
-    ///   - cutOff: closes it when it has to make way; called on any thread.
-    /// - Returns: nil if the server works for all who have a seat.
+    ///   - cutOff: closes the connection on eviction; called on any thread.
+    /// - Returns: nil if all seats are busy.
     func take(for network: String, within parent: Seat? = nil, cutOff: @escaping @Sendable () -> Void) -> Seat? {
         let seat = Seat(self, network, parent, cutOff)
         var leaving: Seat?
@@ -101,7 +101,7 @@ final class Seats: Sendable {
         return isSeated ? seat : nil
     }
 
-    /// Looks at all of them. That happens only when the room is full, and spares every request a shared list.
+    /// A linear scan. It runs only at the limit, and saves every request from updating a shared list.
     private static func longestResting(in rows: [[ObjectIdentifier: Seat]], except spared: Seat?) -> Seat? {
         var (oldest, earliest): (Seat?, UInt64) = (nil, .max)
         for row in rows {

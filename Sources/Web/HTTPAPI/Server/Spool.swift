@@ -3,14 +3,13 @@ import Glibc
 import NIOCore
 import Synchronization
 
-/// Where large bodies wait while they are on their way from or to a client (`docs/internals/http.md`): one file without
-/// a name, in blocks. It is open only while something is in it, and is read and written on a thread that serves no
-/// connection.
+/// Temporary storage for large bodies in transit (`docs/internals/http.md`): one unlinked file, divided into blocks. It
+/// is open only while in use, and is read and written on a thread that serves no connection.
 final class Spool: Sendable {
     /// The spool is full, or its disk is full, slow or failing.
     struct Unavailable: Error {}
 
-    /// Bytes in one block of the spool, which is free again when this is gone.
+    /// One block of the spool, freed on deinit.
     final class Block: Sendable {
         fileprivate let spool: Spool
         fileprivate let number: Int
@@ -106,7 +105,7 @@ final class Spool: Sendable {
         return bytes
     }
 
-    /// - Returns: the number of one more block.
+    /// - Returns: the number of the new block.
     private func grow(_ file: inout File) throws -> Int {
         guard (file.blockCount + 1) * Self.blockBytes <= self.byteLimit else { throw Unavailable() }
         if file.descriptor < 0 {

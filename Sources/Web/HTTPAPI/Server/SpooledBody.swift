@@ -1,9 +1,9 @@
 import NIOCore
 import NIOPosix
 
-/// A large answer that is put together in the spool. What the spool does not take stays in memory, while there is room.
+/// A large response that is assembled in the spool. If the spool is unavailable it stays in memory, within the budget.
 package struct SpooledBody: Sendable {
-    /// At most one block of the answer.
+    /// At most one block of the response.
     enum Piece: Sendable {
         case spooled(Spool.Block)
         case inMemory(ByteBuffer, BodyRoom.Share)
@@ -19,7 +19,7 @@ package struct SpooledBody: Sendable {
     private(set) var pieces: [Piece] = []
     /// In bytes.
     private(set) var count = 0
-    /// Nil once it has refused.
+    /// Nil after the spool has failed.
     private var spool: Spool?
     private let share: BodyRoom.Share
     private var bytesInMemory = 0

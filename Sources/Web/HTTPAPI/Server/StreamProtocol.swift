@@ -12,7 +12,7 @@ package protocol StreamProtocol: Sendable {
 
     /// Called on the event loop of a new connection.
     ///
-    /// - Returns: a handler for the frames of the connection itself, and what to do with each stream.
+    /// - Returns: a handler for the frames of the connection itself, and an initializer for each stream.
     func accept(_ connection: any Channel) -> (handler: any ChannelHandler, initializer: StreamInitializer)
 }
 
@@ -42,7 +42,7 @@ package struct ProtocolStream: Sendable {
         self.client.working(task)
     }
 
-    /// Cancels the task if it waits, now or later: the client has gone, or the server shuts down.
+    /// Cancels the task's current or future wait, because the client has disconnected or the server is shutting down.
     package func stopWaiting() { self.client.left() }
 
     /// Call it when the stream is closed and its task has ended.
@@ -51,7 +51,7 @@ package struct ProtocolStream: Sendable {
         self.ended.succeed()
     }
 
-    /// Answers a request as if it had come over HTTP.
+    /// Handles a request as if it had arrived over HTTP.
     package func respond(to head: HTTPRequestHead, body: [UInt8]) async -> Response {
         let target = self.responder.target(of: head)
         let request = Request(

@@ -1,8 +1,8 @@
 import Synchronization
 
-/// Counts the open event streams of a node, so that there are not too many, and nobody takes all of them.
+/// Limits the open event streams of a node, in total and for each caller.
 package final class StreamSeats: Sendable {
-    /// Is free again when nobody holds it any more.
+    /// Released on deinit.
     package final class Seat: Sendable {
         private let seats: StreamSeats
         private let holder: String?

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOHTTP2
 
-/// Looks after an HTTP/2 connection as a whole: its errors, its idleness, and its end. Each of its streams has a
+/// Handles the errors, idle timeout and shutdown of an HTTP/2 connection. Each of its streams has a
 /// `ConnectionHandler`.
 final class StreamsHandler: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame
@@ -11,7 +11,7 @@ final class StreamsHandler: ChannelInboundHandler {
     private let ended: EventLoopPromise<Void>
     /// Nil once the connection is closed.
     private var context: ChannelHandlerContext?
-    /// Those that are open, or whose request is still worked on.
+    /// Streams that are open, or whose request is still in progress.
     private var streamCount = 0
     private var lastStream = HTTP2StreamID.rootStream
     private var isLeaving = false
@@ -51,12 +51,12 @@ final class StreamsHandler: ChannelInboundHandler {
         if self.streamCount == 0 { self.ended.succeed() }
     }
 
-    /// Frames of the connection itself have been dealt with.
+    /// Connection-level frames have been handled already.
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {}
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         switch event {
-        // Without its half a client could not even say that it has room for an answer.
+        // A half-closed client could not even send flow control updates.
         case ChannelEvent.inputClosed: context.close(promise: nil)
         case is ChannelShouldQuiesceEvent: self.leave()
         default: break
@@ -68,7 +68,7 @@ final class StreamsHandler: ChannelInboundHandler {
         if !(error is NIOHTTP2Errors.StreamError) { context.close(promise: nil) }
     }
 
-    /// Tells the client which of its requests are still answered. After the last one, closes behind what is on its way.
+    /// Sends GOAWAY. After the last stream, closes the connection once pending writes are done.
     private func leave() {
         guard let context else { return }
         self.isLeaving = true
